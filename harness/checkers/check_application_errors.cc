@@ -85,13 +85,8 @@ Truth receives_dead_letters(const AttributeTimeline& timeline, const Operation& 
 }
 
 void object_to_redrive(const AttributeTimeline& timeline, const Operation& op, Objections& objections) {
-    const QueueTimeline& queue = timeline.queue(op.queue);
     const std::string destination = op.redrives.empty() ? "" : op.redrives[0].destination;
     objections.add(ErrorCode::already_exists, Truth::maybe);  // check_redrives() checks it
-    objections.add(ErrorCode::invalid_argument,
-                   truth_of(queue.of(Attribute::partitions), during(op), [](int64_t count) { return count > 1; }) |
-                       possibly(may_have_partitions(queue, op)),
-                   "the queue is partitioned");
     // The gateway goes on without its own checks if the user may not look at the queues.
     const Truth looks = !op.is_sqs() ? Truth::no : op.user.empty() ? Truth::yes : Truth::maybe;
     objections.add(ErrorCode::invalid_argument, looks & !receives_dead_letters(timeline, op),
@@ -164,7 +159,10 @@ private:
             case OpKind::tag:
             case OpKind::add_permission:
                 return objections.add(ErrorCode::over_limit, possibly(options_.catalogue_may_be_full));
-            case OpKind::redrive: return object_to_redrive(timeline_, op, objections);
+            case OpKind::redrive:
+                objections.add(ErrorCode::invalid_argument,
+                               possibly(options_.begins_at_older_level && may_have_partitions(queue, op)));
+                return object_to_redrive(timeline_, op, objections);
             case OpKind::cancel_redrive:  // check_redrives() checks these
                 objections.add(ErrorCode::not_found, Truth::maybe);
                 return objections.add(ErrorCode::invalid_argument, Truth::maybe);

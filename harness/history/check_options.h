@@ -35,6 +35,9 @@ struct CheckOptions {
     bool lists_other_queues = false;
     // True if a user may use up its share of the catalogue.
     bool catalogue_may_be_full = false;
+    // True if the cluster begins below evidence_level, where a partitioned queue cannot be redriven and loses the totals
+    // of removed partitions.
+    bool begins_at_older_level = false;
 
     // History files lack the fields below.
 

@@ -195,6 +195,7 @@ std::string to_json_lines(const HistoryFile& file) {
     put<int64_t>(head, "prompt_ms", file.options.prompt_ms, 0);
     put<int64_t>(head, "drain_ms", file.options.drain_ms, 0);
     put(head, "deletions_told", file.options.deletions_told, false);
+    put(head, "begins_at_older_level", file.options.begins_at_older_level, false);
     put(head, "changes_recorded", file.options.changes_recorded, false);
     put(head, "lists_other_queues", file.options.lists_other_queues, false);
     put(head, "catalogue_may_be_full", file.options.catalogue_may_be_full, false);

@@ -383,6 +383,7 @@ Result<void> HistoryReader::line(std::string_view text) {
         in.flag("changes_recorded", file_.options.changes_recorded);
         in.flag("lists_other_queues", file_.options.lists_other_queues);
         in.flag("catalogue_may_be_full", file_.options.catalogue_may_be_full);
+        in.flag("begins_at_older_level", file_.options.begins_at_older_level);
         in.flag("accepts_late_deletes", file_.history.accepts_late_deletes);
         began_ = true;
     } else if (type == "op") {

@@ -22,7 +22,13 @@ void GroupJudge::transfer(QueueId id, ReferenceQueue& queue, const queue::Comman
         end_transfer(id, queue, *end);
     } else if (const auto* start = std::get_if<queue::StartRedrive>(&command.operation)) {
         queue.redrive = {std::get<queue::RedriveReply>(reply.result).id, *start, queue.next_seq(), time_.ms};
-    } else {
+    } else if (const auto* take = std::get_if<queue::TakeShare>(&command.operation)) {
+        if (take->redrive > queue.last_share) {
+            queue.last_share = take->redrive;
+            queue.redrive = {take->redrive, {take->destination, take->per_second}, take->end, time_.ms};
+        }
+        if (take->cancels && take->redrive == queue.redrive.id) queue.redrive = {};
+    } else if (!std::holds_alternative<queue::NoteShare>(command.operation)) {
         if (std::get<queue::CancelRedrive>(command.operation).id != queue.redrive.id)
             found("Q30", "another redrive was cancelled");
         queue.redrive = {};

@@ -56,6 +56,7 @@ public:
         MessageSeq end{};
         int64_t due_ms = 0;
     } redrive;
+    uint64_t last_share = 0;  // the newest redrive of which this partition has taken a share
 
     QueueAttributes attributes;
     CatalogueVersion version;

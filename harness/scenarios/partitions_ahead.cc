@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "harness/plan/concerns.h"
 #include "harness/testbed/footprint.h"
@@ -12,6 +13,7 @@ namespace quern::harness {
 namespace {
 
 constexpr const char* ahead_queue = "ahead";
+constexpr const char* ahead_target = "ahead-target";
 constexpr uint8_t ahead_partitions = 3;
 constexpr int ahead_sends = 12;
 
@@ -46,7 +48,7 @@ private:
         const auto unused = [&] {
             return send(early, false) == failed ? "" : "a partition that has a leader again gets no sends";
         };
-        if (supervisor_.eventually("L35", unused, usual_time)) check_stored_once(early);
+        if (supervisor_.eventually("L35", unused, usual_time) && check_stored_once(early)) try_redrive(early);
     }
 
     const metadata::QueueRecord* record(QueueId id) {
@@ -154,15 +156,41 @@ private:
                       "the record of a queue cannot be read without a partition: " + response.error.to_string());
     }
 
-    void check_stored_once(client::Client& client) {
+    bool check_stored_once(client::Client& client) {
         for (client::CallOptions retry : sdk_calls_) {
             retry.repeats = true;
             call(client, one_message(), retry);
         }
         const wire::Response response = call(client, wire::QueueStatusRequest{});
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
-        expect(status != nullptr && status->counters.sent == sent_, "Q27",
-               "sends that avoided a partition are not stored exactly once");
+        return expect(status != nullptr && status->counters.sent == sent_, "Q27",
+                      "sends that avoided a partition are not stored exactly once");
+    }
+
+    // A redrive that calls itself complete has emptied all partitions, and has counted their messages.
+    void try_redrive(client::Client& client) {
+        if (newest_catalogue(bed_.cluster())->settings().level < evidence_level) return;
+        if (!administrator_.ask(request_by_name(ahead_target, wire::CreateQueueRequest{}))) return;
+        call(client, wire::PurgeRequest{});
+        for (int i = 0; i < ahead_sends; ++i) {
+            if (!send(client, false)) return;
+        }
+        const Error refusal = call(client, wire::StartRedriveRequest{{ahead_target, random_.chance(1, 2) ? 0U : 20U}}).error;
+        if (!expect(refusal.code == ErrorCode::ok, "Q30", "a partitioned queue cannot be redriven: " + refusal.to_string()) ||
+            !send(client, false))
+            return;
+        wire::QueueStatusResponse status;
+        const auto unfinished = [&] {
+            const wire::Response response = call(client, wire::QueueStatusRequest{});
+            if (const auto* body = std::get_if<wire::QueueStatusResponse>(&response.body)) status = *body;
+            const std::vector<queue::Redrive>& all = status.transfers.redrives;
+            return all.empty() || all.back().is_active() ? "the redrive of a partitioned queue does not end" : "";
+        };
+        if (!supervisor_.eventually("Q30", unfinished, usual_time)) return;
+        const queue::Redrive& redrive = status.transfers.redrives.back();
+        expect(redrive.state == queue::RedriveState::completed && std::cmp_equal(redrive.moved, ahead_sends) &&
+                   redrive.to_move == redrive.moved && status.counters.live() == 1,
+               "Q30", "a redrive has not moved exactly the messages that the partitions held at its start");
     }
 
     Prng random_;

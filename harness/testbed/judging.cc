@@ -225,6 +225,7 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.deletions_told =
         plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0;
     options.changes_recorded = true;
+    options.begins_at_older_level = plan.rising_level != 0;
     options.lists_other_queues = plan.listings != 0 || !plan.attacks.empty();
     options.catalogue_may_be_full = has_small_catalogue(plan);
     options.clocks_wrong_from_ns = clocks_go_wrong_at(plan, faults, usual_tuning.clock_sample_age_max);

@@ -36,6 +36,7 @@ size_t entry_count(const wire::Operation& operation) {
 // These operations are rare, so each begins by name, and gets the partitions from the balancer if there are several.
 void cover_parts(wire::Operation& operation) {
     if (auto* explain = std::get_if<wire::ExplainRequest>(&operation)) explain->covers_parts = !explain->seq;
+    if (auto* start = std::get_if<wire::StartRedriveRequest>(&operation)) start->covers_parts = true;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 //   send                          one open part
 //   delete, change visibility     the parts that the receipts name
 //   purge, status, explain        all parts; the answers are added up
+//   start a redrive               all parts for their shares, and then the first
 //   peek                          the first part that has something to show
 //   receive                       the parts in turn, until one has messages; it waits at the desk (parted_receive.cc)
 #pragma once

@@ -157,6 +157,37 @@ private:
     queue::PartitionFindings all_;
 };
 
+// Asks each partition what it holds, and then starts the redrive at the first, which sees to all of it.
+class PartedRedrive final : public EveryPart {
+public:
+    using EveryPart::EveryPart;
+
+    void go_on() override {
+        wire::StartRedriveRequest start = std::get<wire::StartRedriveRequest>(asked_.request.operation);
+        const QueueId part = next_part();
+        surveys_ = start.surveys = static_cast<bool>(part);
+        if (!surveys_) start.redrive.shares = shares_;
+        ask(surveys_ ? part : queue_->id(), std::move(start));
+    }
+
+private:
+    bool took(QueueId part, wire::Response response) override {
+        if (!surveys_) {
+            finish(std::move(response));
+            return false;
+        }
+        has_changed_something_ = false;
+        const auto* survey = std::get_if<wire::RedriveResponse>(&response.body);
+        if (survey == nullptr) return misunderstood();
+        if (part != queue_->id() && survey->share.partition) shares_.push_back(survey->share);
+        answered_.insert(part);
+        return true;
+    }
+
+    bool surveys_ = false;  // the request in flight
+    std::vector<queue::RedriveShare> shares_;
+};
+
 }  // namespace
 
 std::unique_ptr<PartedCall> make_whole_queue_call(PartCalls& calls, uint64_t id, std::shared_ptr<QueueParts> queue,
@@ -168,6 +199,7 @@ std::unique_ptr<PartedCall> make_whole_queue_call(PartCalls& calls, uint64_t id,
     if (std::holds_alternative<wire::PurgeRequest>(operation)) return make(std::type_identity<PartedPurge>());
     if (std::holds_alternative<wire::PeekRequest>(operation)) return make(std::type_identity<PartedPeek>());
     if (std::holds_alternative<wire::ExplainRequest>(operation)) return make(std::type_identity<PartedExplain>());
+    if (std::holds_alternative<wire::StartRedriveRequest>(operation)) return make(std::type_identity<PartedRedrive>());
     return make(std::type_identity<PartedStatus>());
 }
 

@@ -135,10 +135,31 @@ struct StartRedrive {
     std::string destination;
     uint32_t per_second = 0;
     Choice choice{};
+    std::vector<RedriveShare> shares{};  // from evidence_level on
 };
 // not_found if the redrive is not remembered, invalid_argument unless it runs. A batch under way still moves.
 struct CancelRedrive {
     uint64_t id = 0;
+};
+
+// From evidence_level on, the next two carry out a share of a redrive. Each may come twice, or late.
+
+// Begins the share in its partition as a redrive with the same id, unless the partition has had this or a later one.
+struct TakeShare {
+    uint64_t redrive = 0;
+    std::string destination{};
+    uint32_t per_second = 0;
+    MessageSeq end{};
+    UserId starter{};
+    bool cancels = false;  // it is then cancelled, so a late command cannot begin it
+};
+// Tells the first partition how far the current share is. Once that has ended, it is the next one's turn.
+struct NoteShare {
+    uint64_t redrive = 0;
+    QueueId partition{};
+    RedriveState state = RedriveState::running;
+    uint64_t moved = 0;
+    ErrorCode obstacle = ErrorCode::ok;
 };
 
 // The next two are for backups (docs/adr/0018).
@@ -167,7 +188,7 @@ struct Command {
     Token token;
     LargeVariant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
                  DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive, HoldCut,
-                 RestoreMessages, RestartRetention>
+                 RestoreMessages, RestartRetention, TakeShare, NoteShare>
         operation;
 };
 

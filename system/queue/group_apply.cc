@@ -131,6 +131,8 @@ Reply GroupState::Impl::execute(QueueState& queue, const Command& command, Apply
     if (const auto* start = std::get_if<StartRedrive>(&command.operation))
         return queue.start_redrive(ctx, *start, command.principal);
     if (const auto* cancel = std::get_if<CancelRedrive>(&command.operation)) return queue.cancel_redrive(*cancel);
+    if (const auto* take = std::get_if<TakeShare>(&command.operation)) return queue.take_share(ctx, *take);
+    if (const auto* note = std::get_if<NoteShare>(&command.operation)) return queue.note_share(ctx, *note);
     if (const auto* restore = std::get_if<RestoreMessages>(&command.operation)) return queue.restore(ctx, *restore);
     QUERN_ASSERT(std::holds_alternative<Purge>(command.operation));
     return queue.purge(ctx);

@@ -202,6 +202,12 @@ std::vector<GroupState::Peeked> GroupState::peek(QueueId queue, MessageSeq from,
     return messages;
 }
 
+RedriveShare GroupState::redrive_share(QueueId queue) const {
+    const QueueState* state = impl_->find(queue);
+    if (state == nullptr || state->data().counters.live() == 0) return {};
+    return {queue, state->data().next_seq(), state->data().counters.ready};
+}
+
 ClusterTime GroupState::oldest_sent(QueueId queue) const {
     const QueueState* state = impl_->find(queue);
     if (state == nullptr) return ClusterTime::never();

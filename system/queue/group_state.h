@@ -105,6 +105,8 @@ public:
     // These three are about an open queue.
     Transfers transfers(QueueId queue) const;
     TransferWork transfer_work(QueueId queue) const;
+    // Returns what the queue would contribute to a redrive that begins now; no partition if it has no messages.
+    RedriveShare redrive_share(QueueId queue) const;
     std::vector<Finding> explain(QueueId queue, MessageSeq seq, ClusterTime now) const;
     // Returns the messages of the batch under way.
     std::vector<Delivery> batch(QueueId queue) const;

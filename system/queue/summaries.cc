@@ -8,7 +8,7 @@ namespace {
 uint64_t leaving_of(const QueueData& data) {
     if (!data.extras) return 0;
     const Transfers transfers = data.extras->transfers();
-    if (transfers.redrives.empty()) return transfers.leaving;
+    if (transfers.redrives.empty() || data.extras->current_share() != nullptr) return transfers.leaving;
     const Redrive& last = transfers.redrives.back();
     const bool waits = last.is_active() && last.obstacle != ErrorCode::ok;
     return std::max(transfers.leaving, waits ? last.to_move - std::min(last.moved, last.to_move) : 0);

@@ -112,6 +112,16 @@ struct Redrive {
     bool is_active() const { return state <= RedriveState::cancelling; }
 };
 
+// What a further partition contributes to a redrive. The first partition keeps the redrive, moves its own messages, and
+// then has the others do their shares one after the other.
+struct RedriveShare {
+    QueueId partition{};
+    MessageSeq end{};  // it takes the messages before this one
+    uint64_t to_move = 0;
+    uint64_t moved = 0;
+    bool operator==(const RedriveShare&) const = default;
+};
+
 // What a queue has exchanged with others. In Counters a message that is leaving counts as delayed, and one that has
 // moved as deleted.
 struct Transfers {
@@ -144,6 +154,8 @@ struct TransferWork {
     std::string destination{};  // of its next message; empty if that is not known
     QueueId source{};           // if that message goes back: from where it came
     UserId starter{};           // who must be allowed to send to the destination
+    RedriveShare share{};       // whose turn it is; without a partition, the queue's own
+    Redrive last_redrive{};     // id 0: there was none
     bool operator==(const TransferWork&) const = default;
 };
 

@@ -1,4 +1,5 @@
 #include "system/wire/client_codec_internal.h"
+#include "system/wire/redrive_shares.h"
 
 namespace quern::wire {
 
@@ -42,8 +43,10 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveReques
     const queue::Choice& choice = start.redrive.choice;
     const auto source = make_text_if_any(builder, choice.source);
     const auto error = choice.error ? builder.CreateString(*choice.error) : 0;
-    return {choice ? fb::Operation::RedriveChosen : fb::Operation::StartRedriveRequest,
-            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second, source, error).Union()};
+    const auto shares = make_shares(builder, start.redrive.shares);
+    const auto kind = choice ? fb::Operation::RedriveChosen : fb::Operation::StartRedriveRequest;
+    return {start.surveys ? fb::Operation::RedriveSurvey : kind,
+            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second, source, error, start.covers_parts, shares).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CancelRedriveRequest& cancel) {
@@ -175,10 +178,11 @@ ListQueuesRequest read(Reader& reader, const fb::ListQueuesRequest& from) {
             from.with_readable()};
 }
 StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
-    return {{reader.text(from.destination()), from.per_second()}};
+    return {{reader.text(from.destination()), from.per_second(), {}, read_shares(reader, from.shares())}, from.covers_parts()};
 }
-StartRedriveRequest read_chosen(Reader& reader, const fb::StartRedriveRequest& from) {
+StartRedriveRequest read_chosen(Reader& reader, const fb::StartRedriveRequest& from, bool surveys) {
     StartRedriveRequest start = read(reader, from);
+    start.surveys = surveys;
     start.redrive.choice.source = reader.text(from.source());
     if (from.error() != nullptr) start.redrive.choice.error = reader.text(from.error());
     return start;
@@ -213,7 +217,8 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
         case fb::Operation::ExplainRequest:
             return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq()), from.operation_as_ExplainRequest()->covers_parts()};
         case fb::Operation::StartRedriveRequest: return read(reader, *from.operation_as_StartRedriveRequest());
-        case fb::Operation::RedriveChosen: return read_chosen(reader, *from.operation_as_RedriveChosen());
+        case fb::Operation::RedriveChosen: return read_chosen(reader, *from.operation_as_RedriveChosen(), false);
+        case fb::Operation::RedriveSurvey: return read_chosen(reader, *from.operation_as_RedriveSurvey(), true);
         case fb::Operation::CancelRedriveRequest:
             return CancelRedriveRequest{from.operation_as_CancelRedriveRequest()->id()};
         case fb::Operation::DeleteQueueRequest: return DeleteQueueRequest{};

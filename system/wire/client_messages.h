@@ -165,6 +165,8 @@ struct ExplainRequest {
 // Needs `receive` and `delete_message` on the queue, and `send` on the destination if there is one.
 struct StartRedriveRequest {
     queue::StartRedrive redrive;
+    bool covers_parts = false;
+    bool surveys = false;  // it starts nothing, and is answered with the partition's share
 };
 struct CancelRedriveRequest {
     uint64_t id = 0;
@@ -396,6 +398,7 @@ struct ExplainResponse {
 struct RedriveResponse {  // start, cancel
     uint64_t id = 0;
     uint64_t moved = 0;
+    queue::RedriveShare share{};  // for a survey; without a partition if that has no messages
 };
 // For a courier. A client gets only `admitted`, for a RestoreMessagesRequest whose page is a batch.
 struct TransferResponse {

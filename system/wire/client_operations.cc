@@ -103,6 +103,7 @@ metadata::Action required_action(const Operation& operation) {
     return status != nullptr && status->for_change ? Action::set_attributes : operation_info(operation).action;
 }
 bool covers_parts(const Operation& operation) {
+    if (const auto* start = std::get_if<StartRedriveRequest>(&operation)) return start->covers_parts;
     const auto* explain = std::get_if<ExplainRequest>(&operation);
     return explain != nullptr && explain->covers_parts;
 }
@@ -122,6 +123,7 @@ bool needs_ordered_level(const Operation& operation) {
            std::holds_alternative<CancelRedriveRequest>(operation);
 }
 bool mutates(const Operation& operation) {
+    if (const auto* start = std::get_if<StartRedriveRequest>(&operation)) return !start->surveys;
     const auto* receive = std::get_if<ReceiveRequest>(&operation);
     return operation_info(operation).has_any(trait::mutating) && (receive == nullptr || !receive->question);
 }

@@ -215,6 +215,8 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
         case CommandKind::start_redrive:
         case CommandKind::hold_cut:
         case CommandKind::restart_retention:
+        case CommandKind::take_share:
+        case CommandKind::note_share:
         case CommandKind::cancel_redrive: read_transfer(from, to); break;
         case CommandKind::seal_queue: to.operation = queue::SealQueue{}; break;
         case CommandKind::drop_copy: to.operation = queue::DropCopy{}; break;

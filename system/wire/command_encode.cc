@@ -21,7 +21,7 @@ struct Columns {
     size_t adoptions = 0;
     size_t content_bytes = 0;
     size_t transfers = 0;
-    size_t text_bytes = 0;  // of last errors and choices
+    size_t text_bytes = 0;  // of last errors, and of the choices and shares of redrives
     bool labels = false;
     bool attempts = false;
 };
@@ -59,6 +59,7 @@ Columns measure(std::span<const Command> commands) {
             ++columns.transfers;
             const auto* start = std::get_if<queue::StartRedrive>(&command.operation);
             if (start != nullptr && start->choice) columns.text_bytes += limits::label_bytes_max;
+            if (start != nullptr) columns.text_bytes += start->shares.size() * sizeof(fb::RedriveShare);
         } else if (const auto* receive = std::get_if<queue::Receive>(&command.operation)) {
             ++columns.receives;
             columns.attempts = columns.attempts || receive->attempt;
@@ -105,6 +106,8 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::HoldCut&) { return {CommandKind::hold_cut, 0}; }
         KindAndCount operator()(const queue::RestoreMessages&) { return {CommandKind::restore_messages, 1}; }
         KindAndCount operator()(const queue::RestartRetention&) { return {CommandKind::restart_retention, 0}; }
+        KindAndCount operator()(const queue::TakeShare&) { return {CommandKind::take_share, 0}; }
+        KindAndCount operator()(const queue::NoteShare&) { return {CommandKind::note_share, 0}; }
     };
     return std::visit(Visitor{}, command.operation);
 }

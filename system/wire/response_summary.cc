@@ -27,7 +27,8 @@ Result<ResponseSummary> summarise_response(const Buffer& head) {
     summary.leader = NodeId(from.leader());
     summary.hands_out = hands_out(from);
     const fb::ReceiveResponse* received = from.body_as_ReceiveResponse();
-    summary.wants_courier = received != nullptr ? received->dead_letters() : from.body_as_RedriveResponse() != nullptr;
+    const fb::RedriveResponse* redrive = from.body_as_RedriveResponse();
+    summary.wants_courier = received != nullptr ? received->dead_letters() : redrive != nullptr && redrive->id() != 0;
     if (!reader.ok()) return reader.failure();
     return summary;
 }

@@ -1,5 +1,6 @@
 // What a queue has exchanged with others, and what is left to do.
 #include "system/wire/client_codec_internal.h"
+#include "system/wire/redrive_shares.h"
 
 namespace quern::wire {
 
@@ -39,10 +40,12 @@ queue::Transfers read_transfers(Reader& reader, const fb::Transfers* table) {
 
 Offset<fb::TransferWork> make_transfer_work(FlatBufferBuilder& builder, const queue::TransferWork& work) {
     const auto destination = make_text(builder, work.destination);
+    const fb::RedriveShare share = make_share(work.share);
+    const auto last = work.last_redrive.id != 0 ? make_redrive(builder, work.last_redrive) : 0;
     return fb::CreateTransferWork(builder, work.batch, work.target.value, work.begun.ms, work.of_redrive,
                                   static_cast<uint8_t>(work.dead_letters), static_cast<uint16_t>(work.obstacle),
                                   work.redrive, work.redrive_due.ms, work.redrive_has_message, destination,
-                                  work.source.value, work.starter.value);
+                                  work.source.value, work.starter.value, work.share.partition ? &share : nullptr, last);
 }
 
 queue::TransferWork read_transfer_work(Reader& reader, const fb::TransferWork* table) {
@@ -59,7 +62,9 @@ queue::TransferWork read_transfer_work(Reader& reader, const fb::TransferWork* t
             table->redrive_has_message(),
             reader.text(table->destination()),
             QueueId(table->source()),
-            UserId(table->starter())};
+            UserId(table->starter()),
+            read_share(table->share()),
+            table->last_redrive() != nullptr ? read_redrive(reader, table->last_redrive()) : queue::Redrive{}};
 }
 
 }  // namespace quern::wire

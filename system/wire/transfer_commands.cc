@@ -1,5 +1,7 @@
 #include "system/wire/transfer_commands.h"
 
+#include "system/wire/redrive_shares.h"
+
 namespace quern::wire {
 
 namespace {
@@ -34,11 +36,33 @@ struct RowMaker {
         const auto name = make_text(builder, start.destination);
         const auto source = make_text_if_any(builder, start.choice.source);
         const auto error = start.choice.error ? builder.CreateString(*start.choice.error) : 0;
+        const auto shares = make_shares(builder, start.shares);
         fb::CommandTransferBuilder row(builder);
         row.add_name(name);
         row.add_per_second(start.per_second);
         row.add_chosen_source(source);
         row.add_chosen_error(error);
+        row.add_shares(shares);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::TakeShare& take) const {
+        const auto name = make_text(builder, take.destination);
+        fb::CommandTransferBuilder row(builder);
+        row.add_redrive(take.redrive);
+        row.add_through(take.end.value);
+        row.add_starter(take.starter.value);
+        row.add_name(name);
+        row.add_per_second(take.per_second);
+        row.add_fails(take.cancels);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::NoteShare& note) const {
+        fb::CommandTransferBuilder row(builder);
+        row.add_redrive(note.redrive);
+        row.add_source(note.partition.value);
+        row.add_moved(note.moved);
+        row.add_obstacle(static_cast<uint16_t>(note.obstacle));
+        row.add_step(static_cast<uint8_t>(note.state));
         return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const queue::CancelRedrive& cancel) const {
@@ -81,7 +105,12 @@ void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTr
     } else if (kind == fb::CommandKind::start_redrive) {
         queue::Choice choice{reader.text(row.chosen_source())};
         if (row.chosen_error() != nullptr) choice.error = reader.text(row.chosen_error());
-        operation = queue::StartRedrive{reader.text(row.name()), row.per_second(), std::move(choice)};
+        operation = queue::StartRedrive{reader.text(row.name()), row.per_second(), std::move(choice), read_shares(reader, row.shares())};
+    } else if (kind == fb::CommandKind::take_share) {
+        operation = queue::TakeShare{row.redrive(), reader.text(row.name()), row.per_second(), MessageSeq(row.through()), UserId(row.starter()), row.fails()};
+    } else if (kind == fb::CommandKind::note_share) {
+        operation = queue::NoteShare{row.redrive(), QueueId(row.source()),
+            reader.in_range(row.step(), queue::RedriveState::failed, "a redrive's state is out of range"), row.moved(), error_code_from(row.obstacle())};
     } else if (kind == fb::CommandKind::hold_cut) {
         operation = queue::HoldCut{
             {row.begun_ms()}, reader.in_range(row.step(), queue::HoldCut::Step::end, "a step of a cut is unknown")};

@@ -51,6 +51,7 @@ Result<void> check_error(std::string_view error) {
                 "an error text must be one line of at most 256 bytes of UTF-8, without control characters");
 }
 Result<void> check(const wire::StartRedriveRequest& request) {
+    if (request.redrive.shares.size() >= limits::parts_max) return fail(ErrorCode::invalid_argument, "too many partitions");
     const queue::Choice& choice = request.redrive.choice;
     if (Result<void> error = check_error(choice.error.value_or("")); !error) return error;
     if (Result<void> name = metadata::validate_queue_name(choice.source); !name && !choice.source.empty()) return name;
@@ -72,6 +73,17 @@ Result<void> check(const wire::RestoreMessagesRequest& request) {
 }
 template <typename Other>
 Result<void> check(const Other&) {
+    return {};
+}
+
+Result<void> check_partitions(const wire::StartRedriveRequest& start, const Granted& granted, uint32_t level) {
+    const bool has_several = granted.record->parts.all.size() > 1;
+    if (level < evidence_level && (has_several || start.surveys || !start.redrive.shares.empty()))
+        return fail(ErrorCode::invalid_argument, "a partitioned queue can be redriven only from feature level 8");
+    if (has_several && !start.covers_parts)
+        return fail(ErrorCode::invalid_argument, "upgrade this client: it cannot redrive a partitioned queue");
+    if (granted.record->is_further_part() && !start.surveys)
+        return fail(ErrorCode::invalid_argument, "a redrive covers the whole queue, not one partition");
     return {};
 }
 
@@ -101,9 +113,9 @@ Result<void> check_granted(const wire::Request& request, const Granted& granted,
         return fail(metadata::level_too_low(upkeep_level));
     }
     if (const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation)) {
-        const std::string& from = granted.record->name.name;
+        const std::string_view from = granted.record->whole_name();
         const std::string& to = start->redrive.destination;
-        if (granted.queue.parts) return fail(ErrorCode::invalid_argument, "a partitioned queue cannot be redriven");
+        if (Result<void> possible = check_partitions(*start, granted, level); !possible) return possible;
         if (to.empty() || (to != from && metadata::is_fifo_name(to) == metadata::is_fifo_name(from))) return {};
         return fail(ErrorCode::invalid_argument,
                     "the destination must be another queue of the same type, FIFO or standard");

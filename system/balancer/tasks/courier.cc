@@ -13,6 +13,8 @@ namespace {
 
 using DeadLetters = queue::TransferWork::DeadLetters;
 
+constexpr int64_t share_poll_ms = 200;
+
 // Returns the label that a message has in its next queue. A redrive makes a new message of it.
 queue::Label next_label(const wire::ReceivedMessage& message, std::string_view error,
                         const metadata::QueueRecord& source, bool of_redrive) {
@@ -130,7 +132,7 @@ void Courier::refused(const Known& queue, const wire::Forward& request, Answered
 // --- steps
 
 void Courier::read_source() {
-    target_ = {};
+    target_ = partition_ = {};
     find(wire::FindQueueById{source_.record.id}, [this](const Known* source) {
         if (source == nullptr) return end();
         source_ = *source;
@@ -150,13 +152,15 @@ void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
         if (!batch_.empty()) return admit();
         return std::exchange(looked_again_, true) ? give_up_batch(ErrorCode::corrupt) : ask_for_work();
     }
+    if (std::exchange(share_goes_on_, false)) work_.redrive_due = now.plus_ms(share_poll_ms);
     const bool has_dead_letters = work_.dead_letters != DeadLetters::none && !is_held(false);
     const bool has_redrive = work_.redrive != 0 && !is_held(true);
     const bool is_due = has_redrive && work_.redrive_due <= now;
     if (has_dead_letters && (redrive_was_last || !is_due)) return begin_dead_letters();
-    if (is_due) return begin_redrive();
+    if (is_due) return work_.share.partition ? hand_over_share() : begin_redrive();
     if (hurried_ && !is_held(false)) return ask_for_work();
-    if (!has_redrive || !owner_.may_rest()) return end();
+    const bool blocks_share = work_.share.partition && context_.env.tuning.couriers_max == 1;  // which needs a courier too
+    if (!has_redrive || !owner_.may_rest() || blocks_share) return end();
     owner_.on_delivered(source_.record.id);
     const Duration pause = Duration::milliseconds(std::min<int64_t>(work_.redrive_due.ms - now.ms, 1000));
     rest_.start(context_.env.clock.now() + pause, [this] { ask_for_work(); });
@@ -197,6 +201,36 @@ void Courier::begin_if_allowed() {
         }
         tell_source(queue::BeginTransfer{target_.record.id, work_.redrive, work_.source});
     });
+}
+
+void Courier::hand_over_share() {
+    const QueueId id = work_.share.partition;
+    if (partition_.record.id != id) {
+        return find(wire::FindQueueById{id}, [this, id](const Known* found) {
+            // A client has named the partition, so it may be none of this queue's. One that was removed was empty.
+            const bool is_own = found != nullptr && found->record.is_further_part() &&
+                                found->record.parts.all.front().id == source_.record.id;
+            if (!is_own) return tell_source(queue::NoteShare{work_.redrive, id, queue::RedriveState::completed});
+            partition_ = *found;
+            hand_over_share();
+        });
+    }
+    const queue::Redrive& redrive = work_.last_redrive;
+    tell(partition_,
+         queue::TakeShare{redrive.id, redrive.destination, redrive.per_second, work_.share.end, work_.starter,
+                          redrive.state == queue::RedriveState::cancelling},
+         &Courier::on_share);
+}
+
+// A share that has not advanced costs no log entry.
+void Courier::on_share(wire::TransferResponse& answer, ClusterTime) {
+    const queue::Redrive& share = answer.work.last_redrive;
+    if (share.id != work_.redrive) return end();
+    corrections_ = 0;
+    share_goes_on_ = share.is_active();
+    if (share_goes_on_ && share.moved == work_.share.moved && share.obstacle == work_.last_redrive.obstacle)
+        return ask_for_work();
+    tell_source(queue::NoteShare{share.id, work_.share.partition, share.state, share.moved, share.obstacle});
 }
 
 void Courier::fail_redrive(ErrorCode why) {

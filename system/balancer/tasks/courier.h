@@ -4,6 +4,9 @@
 //
 //   read the record → ask for work → find the target by its name → begin → admit at the target → end → the next work
 //
+// The courier of a first partition also hands the shares of a redrive to the other partitions, and reports how far they
+// are. Their own couriers move the messages.
+//
 // It does not insist. After a failure it ends, and the leader calls another one in a while.
 #pragma once
 
@@ -53,6 +56,8 @@ private:
     void begin_dead_letters();
     void begin_redrive();
     void begin_if_allowed();
+    void hand_over_share();
+    void on_share(wire::TransferResponse& answer, ClusterTime now);
     void fail_redrive(ErrorCode why);
     void admit();
     void give_up_batch(ErrorCode why);
@@ -68,12 +73,14 @@ private:
     OwnedTimer rest_;
     Known source_;
     Known target_;
+    Known partition_;  // whose share it is
     queue::TransferWork work_;
     std::vector<wire::ReceivedMessage> batch_;
     std::vector<std::string> errors_;  // see wire::TransferResponse
     bool looked_again_ = false;        // for the contents of the present batch
     bool batch_is_too_old_ = false;
     bool hurried_ = false;
+    bool share_goes_on_ = false;  // it has just been looked at
     ErrorCode given_up_ = ErrorCode::ok;   // why the present batch is offered without its messages
     std::array<Instant, 2> held_until_{};  // after an obstacle: the dead letters, and the redrive
     size_t corrections_ = 0;               // since the last batch

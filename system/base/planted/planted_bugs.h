@@ -567,6 +567,8 @@
       "a redrive takes a message of a FIFO queue before an earlier one of its group") \
     X(redrive_mixes_sources, "queue", \
       "a redrive takes dead letters of several queues back to one of them") \
+    X(redrive_of_one_partition, "queue", \
+      "a redrive leaves the messages of further partitions behind") \
     X(redrive_without_end, "queue", \
       "a redrive also takes what has come since it began") \
     X(rate_ignored, "queue", \

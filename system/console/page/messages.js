@@ -85,7 +85,7 @@ export function messageList(name, linked) {
 
   function list() {
     const rows = page.messages.map(message => ({ key: keyOf(message), attributes: { "aria-current": keyOf(message) === chosen && "true", onclick: () => tried(choose(message)) },
-      cells: [h("button.link.mono", grouped(message.number)), h("span.tag", { class: message.state }, message.state), ago(message.sent),
+      cells: [h("button.link.mono", (parts.length > 1 ? message.part + " / " : "") + grouped(message.number)), h("span.tag", { class: message.state }, message.state), ago(message.sent),
         message.receive_count + "×", message.body ?? "(binary)"] }));
     const last = page.next === null ? `${counted(page.read, "message")} read, to the end.`
       : [`${counted(page.read, "message")} read, up to number ${grouped(page.next - 1)}. `, h("button", { onclick: () => tried(search(page.next, page.next_part)) }, "Continue")];

@@ -14,8 +14,11 @@ const char* violated_by_redrives(const QueueExtras& extras) {
     for (const Redrive& redrive : extras.redrives) {
         if (redrive.id == 0) return "a redrive without an id";
         if (redrive.is_active() && &redrive != &extras.redrives.back()) return "an earlier redrive is active";
-        if (redrive.state == RedriveState::cancelling && !under_way) return "a redrive is cancelled for ever";
+        if (redrive.state == RedriveState::cancelling && !under_way && extras.current_share() == nullptr)
+            return "a redrive is cancelled for ever";
     }
+    if (!extras.shares.empty() && extras.active_redrive() == nullptr) return "shares without their redrive";
+    if (under_way && extras.current_share() != nullptr) return "a batch during another partition's share";
     return under_way && extras.active_redrive() == nullptr ? "a batch without its redrive" : nullptr;
 }
 
@@ -48,7 +51,7 @@ void QueueExtras::follow(const MessageTable& table, MessageSeq seq, Stage before
 void QueueExtras::close_batch() {
     batch.reset();
     const Redrive* redrive = active_redrive();
-    if (redrive != nullptr && redrive->state == RedriveState::cancelling) {
+    if (redrive != nullptr && redrive->state == RedriveState::cancelling && shares.empty()) {
         redrives.back().state = RedriveState::cancelled;
     }
 }

@@ -58,10 +58,11 @@ struct QueueExtras {
     uint64_t moved = 0;
     ErrorCode obstacle = ErrorCode::ok;
     std::vector<Redrive> redrives;
-    MessageSeq redrive_end{};   // the active redrive takes the messages before this one
+    MessageSeq redrive_end{};   // the active redrive takes the messages before this one; 0: only shares are left
     ClusterTime redrive_due{};  // and begins no batch before this time
     UserId redrive_starter{};
     std::optional<Sieve> sieve;
+    std::vector<RedriveShare> shares;  // of the active redrive, as far as they have not ended
 
     Expiring<QueueId, Arrival> arrivals;
     uint64_t dead_letters_taken = 0;
@@ -78,6 +79,8 @@ struct QueueExtras {
     const Redrive* active_redrive() const {
         return !redrives.empty() && redrives.back().is_active() ? &redrives.back() : nullptr;
     }
+    // Returns null unless it is another partition's turn.
+    const RedriveShare* current_share() const { return shares.empty() || redrive_end ? nullptr : &shares.front(); }
     bool needs_courier() const { return !dead.empty() || active_redrive() != nullptr; }
     Transfers transfers() const;
     // Returns its size in records of messages; see Usage.

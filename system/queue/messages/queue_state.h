@@ -144,6 +144,8 @@ public:
     Reply end_transfer(ApplyContext& ctx, const EndTransfer& command);
     Reply start_redrive(ApplyContext& ctx, const StartRedrive& command, UserId starter);
     Reply cancel_redrive(const CancelRedrive& command);
+    Reply take_share(ApplyContext& ctx, const TakeShare& command);
+    Reply note_share(ApplyContext& ctx, const NoteShare& command);
     Reply restore(ApplyContext& ctx, const RestoreMessages& command);
     void set_attributes(CatalogueVersion version, const Attributes& attributes);
     // Retires all messages; the queue is about to go.
@@ -235,6 +237,7 @@ private:
     void set_aside(MessageSeq seq, int64_t due_ms);
     void open_batch(ApplyContext& ctx, Batch batch);
     BeginReply take_dead_letters(ApplyContext& ctx, QueueId target);
+    void begin_redrive(ApplyContext& ctx, Redrive redrive, MessageSeq end, UserId starter);
     BeginReply take_for_redrive(ApplyContext& ctx, const BeginTransfer& command);
     void end_redrive_if_done(ClusterTime now);
     bool sift(ClusterTime now);

@@ -19,7 +19,8 @@ enum Part : uint8_t {
     arrival_part,
     redrive_part,
     error_part,
-    sieve_part
+    sieve_part,
+    shares_part
 };
 
 void write_rules(ByteWriter& out, const Attributes& a) {
@@ -134,6 +135,11 @@ bool read_part(ByteReader& in, uint8_t part, QueueExtras& extras) {
     } else if (part == sieve_part) {
         extras.sieve = Sieve{.source = read_name(in), .from = MessageSeq{in.varint()}};
         if (in.left() > 0) extras.sieve->error = in.u32();
+    } else if (part == shares_part) {
+        if (!extras.shares.empty()) return false;
+        while (in.ok() && in.left() > 0 && extras.shares.size() < limits::parts_max)
+            extras.shares.push_back({QueueId{in.varint()}, MessageSeq{in.varint()}, read_count(in), read_count(in)});
+        return !extras.shares.empty() && extras.shares.size() < limits::parts_max;
     } else {
         if (part != redrive_part || extras.redrives.size() == limits::redrives_max) return false;
         extras.redrives.push_back(read_redrive(in));
@@ -222,11 +228,18 @@ bool ExtrasWriter::write_next(const QueueData& data, ByteWriter out) {
         if (write_part(*data.extras, out)) return true;
     }
     const std::optional<Sieve>& sieve = data.extras->sieve;
-    if (part_ != sieve_part || !sieve) return false;
+    if (part_ == sieve_part && sieve) {
+        out.u8(part_++);
+        out.text(sieve->source);
+        out.varint(sieve->from.value);
+        if (sieve->error) out.u32(*sieve->error);
+        return true;
+    }
+    if (part_ > shares_part || data.extras->shares.empty()) return false;
+    part_ = shares_part;
     out.u8(part_++);
-    out.text(sieve->source);
-    out.varint(sieve->from.value);
-    if (sieve->error) out.u32(*sieve->error);
+    for (const RedriveShare& share : data.extras->shares)
+        write_numbers(out, {share.partition.value, share.end.value, share.to_move, share.moved});
     return true;
 }
 

@@ -12,6 +12,8 @@ namespace {
 constexpr int64_t ahead_ms = 100;
 constexpr int64_t made_up_ms = 3000;
 constexpr int64_t blocked_pause_ms = 1000;
+// Far more than a queue holds, and too few for a sum to wrap.
+constexpr uint64_t share_messages_max = uint64_t{1} << 48;
 
 MessageSeq first_left(const QueueData& data, ClusterTime now) {
     const MessageSeq current = data.first_current(now);
@@ -76,21 +78,77 @@ Reply QueueState::start_redrive(ApplyContext& ctx, const StartRedrive& command, 
     if (data_->extras && data_->extras->active_redrive() != nullptr) {
         return {Error(ErrorCode::already_exists, "a redrive of this queue is under way; wait for it, or cancel it")};
     }
+    if (command.shares.size() >= limits::parts_max) return {Error(ErrorCode::invalid_argument, "too many partitions")};
     QueueExtras& own = extras();
     const uint64_t id = own.redrives.empty() ? 1 : own.redrives.back().id + 1;
+    begin_redrive(ctx, {.id = id, .destination = command.destination, .per_second = command.per_second},
+                  PLANTED(redrive_without_end) ? no_message : data_->next_seq(), starter);
+    if (choice) own.sieve = Sieve{choice.source};
+    if (choice.error) own.sieve->error = hash_error(*choice.error);
+    // A choice takes only dead letters, and those are all in the first partition.
+    if (choice || PLANTED(redrive_of_one_partition)) return {RedriveReply{id, 0}};
+    for (const RedriveShare& share : command.shares) {
+        own.shares.push_back({share.partition, share.end, std::min(share.to_move, share_messages_max)});
+        own.redrives.back().to_move += own.shares.back().to_move;
+        ctx.hash.add(share.partition.value);
+        ctx.hash.add(share.end.value);
+    }
+    return {RedriveReply{id, 0}};
+}
+
+void QueueState::begin_redrive(ApplyContext& ctx, Redrive redrive, MessageSeq end, UserId starter) {
+    QueueExtras& own = extras();
     if (own.redrives.size() == limits::redrives_max) own.redrives.erase(own.redrives.begin());
-    own.redrives.push_back({.id = id,
-                            .destination = command.destination,
-                            .per_second = command.per_second,
-                            .to_move = data_->counters.ready,
-                            .started = ctx.time});
-    own.redrive_end = PLANTED(redrive_without_end) ? no_message : data_->next_seq();
+    ctx.hash.add(redrive.id);
+    redrive.to_move = data_->counters.ready;
+    redrive.started = ctx.time;
+    own.redrives.push_back(std::move(redrive));
+    own.redrive_end = end;
     own.redrive_due = ctx.time;
     own.redrive_starter = starter;
-    own.sieve = choice ? std::optional(Sieve{choice.source}) : std::nullopt;
-    if (choice.error) own.sieve->error = hash_error(*choice.error);
-    ctx.hash.add(id);
-    return {RedriveReply{id, 0}};
+    own.sieve.reset();
+}
+
+Reply QueueState::take_share(ApplyContext& ctx, const TakeShare& command) {
+    if (command.redrive == 0 || command.redrive > share_messages_max ||
+        command.destination.size() > limits::queue_name_bytes_max)
+        return {Error(ErrorCode::invalid_argument, "that is not a share of a redrive")};
+    QueueExtras& own = extras();
+    if (own.redrives.empty() || own.redrives.back().id < command.redrive) {
+        if (own.active_redrive() != nullptr) return {Error(ErrorCode::already_exists)};
+        begin_redrive(ctx, {.id = command.redrive, .destination = command.destination, .per_second = command.per_second},
+                      std::min(command.end, data_->next_seq()), command.starter);
+    }
+    if (command.cancels) cancel_redrive({command.redrive});
+    return {Done{}};
+}
+
+Reply QueueState::note_share(ApplyContext& ctx, const NoteShare& command) {
+    const RedriveShare* current = data_->extras ? data_->extras->current_share() : nullptr;
+    if (current == nullptr || current->partition != command.partition ||
+        data_->extras->redrives.back().id != command.redrive)
+        return {Done{}};
+    QueueExtras& own = extras();
+    Redrive& redrive = own.redrives.back();
+    uint64_t& counted = own.shares.front().moved;
+    const uint64_t moved = std::clamp(command.moved, counted, std::max(counted, share_messages_max));
+    redrive.moved += moved - std::exchange(counted, moved);
+    redrive.to_move = std::max(redrive.to_move, redrive.moved);
+    redrive.obstacle = command.obstacle;
+    ctx.hash.add(moved);
+    ctx.hash.add(static_cast<uint64_t>(command.state));
+    if (command.state <= RedriveState::cancelling) return {Done{}};
+    own.shares.erase(own.shares.begin());
+    // The share's last batch was ahead of the rate.
+    if (redrive.per_second != 0 && moved > 0)
+        own.redrive_due = ctx.time.plus_ms(std::max<int64_t>(ahead_ms, 1000 / redrive.per_second));
+    if (redrive.state == RedriveState::cancelling) {
+        redrive.state = RedriveState::cancelled;
+    } else if (command.state != RedriveState::completed || own.shares.empty()) {
+        redrive.state = command.state;
+    }
+    if (!redrive.is_active()) own.shares.clear();
+    return {Done{}};
 }
 
 Reply QueueState::cancel_redrive(const CancelRedrive& command) {
@@ -103,16 +161,22 @@ Reply QueueState::cancel_redrive(const CancelRedrive& command) {
     }
     QueueExtras& own = extras();
     Redrive& redrive = own.redrives.back();
-    redrive.state = own.batch && own.batch->of_redrive ? RedriveState::cancelling : RedriveState::cancelled;
+    if (own.current_share() == nullptr) own.shares.clear();
+    const bool goes_on = (own.batch && own.batch->of_redrive) || !own.shares.empty();
+    redrive.state = goes_on ? RedriveState::cancelling : RedriveState::cancelled;
     return {RedriveReply{redrive.id, redrive.moved}};
 }
 
 void QueueState::end_redrive_if_done(ClusterTime now) {
     const Redrive* redrive = data_->extras->active_redrive();
-    if (redrive == nullptr || first_left(*data_, now) != no_message) return;
-    Redrive& done = extras().redrives.back();
-    done.state = RedriveState::completed;
-    done.obstacle = ErrorCode::ok;
+    if (redrive == nullptr || data_->extras->current_share() != nullptr || first_left(*data_, now) != no_message) return;
+    QueueExtras& own = extras();
+    own.redrives.back().obstacle = ErrorCode::ok;
+    if (own.shares.empty()) {
+        own.redrives.back().state = RedriveState::completed;
+    } else {
+        own.redrive_end = {};
+    }
 }
 
 // Passes some of the messages at the front that were not chosen, and takes them off the number that is to be moved.
@@ -134,7 +198,7 @@ BeginReply QueueState::take_for_redrive(ApplyContext& ctx, const BeginTransfer& 
     const bool has_sifted = sift(ctx.time);
     end_redrive_if_done(ctx.time);
     const Redrive* redrive = data_->extras->active_redrive();
-    if (redrive == nullptr || redrive->id != command.redrive) return {};
+    if (redrive == nullptr || redrive->id != command.redrive || data_->extras->current_share() != nullptr) return {};
     if (ctx.time < data_->extras->redrive_due && !PLANTED(rate_ignored)) return {};
     const uint32_t rate = redrive->per_second;
     size_t count_max = ctx.bounds.transfer_messages_max;

@@ -35,6 +35,8 @@ TransferWork transfer_work(const QueueData& data, ClusterTime now) {
         work.dead_letters = stays_dead ? TransferWork::DeadLetters::to_move : TransferWork::DeadLetters::to_revive;
         work.obstacle = extras.obstacle;
     }
+    if (!extras.redrives.empty()) work.last_redrive = extras.redrives.back();
+    if (const RedriveShare* share = extras.current_share()) work.share = *share;
     const Redrive* redrive = extras.active_redrive();
     if (redrive == nullptr) return work;
     work.redrive = redrive->id;
@@ -127,6 +129,7 @@ Reply QueueState::end_transfer(ApplyContext& ctx, const EndTransfer& command) {
     Redrive* redrive = own.active_redrive() == nullptr ? nullptr : &own.redrives.back();
     const bool of_redrive = command.batch != 0 ? own.batch->of_redrive : command.redrive != 0;
     if (of_redrive && (redrive == nullptr || (command.batch == 0 && redrive->id != command.redrive))) return {Done{}};
+    if (of_redrive && own.current_share() != nullptr) return {Done{}};
     if (command.batch != 0) {
         const std::vector<MessageSeq> messages = std::move(own.batch->messages);
         own.close_batch();
@@ -147,7 +150,10 @@ Reply QueueState::end_transfer(ApplyContext& ctx, const EndTransfer& command) {
     }
     redrive->obstacle = command.obstacle;
     if (own.batch && own.batch->of_redrive) return {Done{}};
-    if (command.fails && redrive->is_active()) redrive->state = RedriveState::failed;
+    if (command.fails && redrive->is_active()) {
+        redrive->state = RedriveState::failed;
+        own.shares.clear();
+    }
     end_redrive_if_done(ctx.time);
     return {Done{}};
 }

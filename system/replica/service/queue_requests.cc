@@ -134,6 +134,7 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
     }
     auto* start = std::get_if<wire::StartRedriveRequest>(&operation);
     auto* cancel = std::get_if<wire::CancelRedriveRequest>(&operation);
+    if (start != nullptr && start->surveys) return handle_survey(std::move(call));
     if (start != nullptr) call.base.operation = std::move(start->redrive);
     if (cancel != nullptr) call.base.operation = queue::CancelRedrive{cancel->id};
     if (start != nullptr || cancel != nullptr) {
@@ -357,6 +358,14 @@ void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVis
     submit_call(std::move(call), [results = std::move(results)](queue::Reply& reply, wire::Response& response) mutable {
         answer_merged<wire::ChangeVisibilityResponse>(response, std::move(results),
                                                       std::get<queue::ChangeVisibilityReply>(reply.result).results);
+    });
+}
+
+void QueueService::handle_survey(IncomingRequest call) {
+    answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue] {
+        wire::Response response = answers_.at_now(queue);
+        response.body = wire::RedriveResponse{.share = state_.redrive_share(queue)};
+        return response;
     });
 }
 

@@ -107,6 +107,7 @@ private:
     void handle_send(IncomingRequest call, wire::SendRequest& send);
     void handle_delete(IncomingRequest call, const wire::DeleteRequest& request);
     void handle_visibility(IncomingRequest call, const wire::ChangeVisibilityRequest& request);
+    void handle_survey(IncomingRequest call);
     void handle_status(IncomingRequest call, const wire::ExplainRequest* explain);
     // Proposes the call's command. `fill` then makes the answer from its reply.
     void submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill);

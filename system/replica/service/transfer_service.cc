@@ -26,6 +26,12 @@ void keep_what_fits(const queue::GroupState& state, QueueId queue, queue::AdmitT
     batch.numbers.resize(count);
 }
 
+// A courier repeats this command to see how far the share is.
+bool changes_nothing(const queue::TakeShare& take, const queue::Redrive& last) {
+    const bool cancels = take.cancels && last.id == take.redrive && last.state == queue::RedriveState::running;
+    return last.id >= take.redrive && !cancels;
+}
+
 }  // namespace
 
 // --- who attends to which queue
@@ -79,8 +85,10 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
     const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation);
     const bool of_source = std::holds_alternative<queue::Tick>(command.operation) ||
                            std::holds_alternative<queue::BeginTransfer>(command.operation) ||
-                           std::holds_alternative<queue::EndTransfer>(command.operation);
-    if (admit == nullptr && !of_source) return Error(ErrorCode::protocol_error, "that is no step of a transfer");
+                           std::holds_alternative<queue::EndTransfer>(command.operation) ||
+                           std::holds_alternative<queue::NoteShare>(command.operation);
+    const bool takes_share = std::holds_alternative<queue::TakeShare>(command.operation);
+    if (admit == nullptr && !of_source && !takes_share) return Error(ErrorCode::protocol_error, "that is no step of a transfer");
     if (!state_.has_queue(header.queue)) {
         return Error(state_.closed_by(header.queue) > header.home ? ErrorCode::queue_moving
                                                                   : ErrorCode::needs_attributes);
@@ -88,6 +96,7 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
     const CatalogueVersion held = state_.record_version(header.queue);
     if (header.record_version < held) return Error(ErrorCode::stale_catalogue);
     if (header.record_version > held) return Error(ErrorCode::needs_attributes);
+    if (takes_share) return std::nullopt;  // it comes from the courier of the first partition
     if (admit != nullptr) {
         // Contents that would be refused stay out of the log. The courier then offers the batch without them.
         if (admit->entries.empty()) return std::nullopt;
@@ -113,6 +122,9 @@ void TransferService::handle(uint64_t request, const wire::Forward& forward, Ins
     if (std::optional<Error> error = check(header, command))
         return answers_.refuse(request, header.queue, std::move(*error));
     if (std::holds_alternative<queue::Tick>(command.operation)) return show_work(request, header.queue, true);
+    if (const auto* take = std::get_if<queue::TakeShare>(&command.operation);
+        take != nullptr && changes_nothing(*take, state_.transfer_work(header.queue).last_redrive))
+        return show_work(request, header.queue, false);
     if (auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation))
         keep_what_fits(state_, header.queue, *admit);
     const bool with_batch = std::holds_alternative<queue::BeginTransfer>(command.operation);

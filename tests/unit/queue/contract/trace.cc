@@ -80,6 +80,8 @@ struct OperationText {
                            start.choice.source, start.choice.error.value_or("(any)"));
     }
     Text operator()(const CancelRedrive& cancel) const { return fmt::format("cancel redrive {}", cancel.id); }
+    Text operator()(const TakeShare& take) const { return fmt::format("take share of redrive {}", take.redrive); }
+    Text operator()(const NoteShare& note) const { return fmt::format("note share of redrive {}", note.redrive); }
     Text operator()(const Purge&) const { return "purge"; }
     Text operator()(const DropQueue&) const { return "drop"; }
     Text operator()(const Tick&) const { return "tick"; }
