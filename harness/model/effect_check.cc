@@ -41,28 +41,37 @@ bool holds_nothing(const QueueJournal& journal, const QueueJournal::State& state
            std::prev(&state)->counters.live() == 0;
 }
 
+// Returns the counters that the partition had when it was last open, at this state or before.
+queue::Counters last_counters(const QueueJournal& journal, const QueueJournal::State* state) {
+    while (!state->open && state != journal.states.data()) --state;
+    return state->counters;
+}
+
 // True if a status can have reported these counts. Partitions are asked one after the other, and one that was being
-// added or removed may count as empty. Bytes and late deletes have too many possible sums, so only their range is
-// checked.
-bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const Operation& op) {
+// added or removed may count as empty. A removed one keeps its totals, except at an older level. Bytes and totals have
+// too many possible sums, so only their range is checked.
+bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const Operation& op, bool may_lose_totals) {
+    using queue::Counters;
+    constexpr std::array summed{&Counters::live_bytes, &Counters::sent, &Counters::received, &Counters::deleted,
+                                &Counters::late_deletes_ignored};
     const LiveCounts reported{op.counters.ready, op.counters.delayed, op.counters.leased};
     std::set<LiveCounts> sums{LiveCounts{}};
-    SumRange bytes;
-    SumRange late_deletes;
+    std::array<SumRange, summed.size()> ranges;
     for (const QueueJournal* journal : partitions) {
         const bool is_first = journal == partitions.front();
         const auto states = states_during(*journal, during(op));
         std::set<LiveCounts> own;
         if (!is_first && (states.empty() || states.front().at_ns >= op.invoked_ns)) own.emplace();
-        std::vector<queue::Counters> counters(own.size());
+        std::vector<Counters> counters(own.size());
         for (const QueueJournal::State& state : states) {
             if (!state.open && (is_first || !holds_nothing(*journal, state))) continue;
             own.insert(counts_as_reported(state, op));
-            counters.push_back(state.counters);
+            counters.push_back(last_counters(*journal, &state));
+            if (!state.open) counters.back().live_bytes = 0;
+            if (!state.open && may_lose_totals) counters.emplace_back();
         }
         if (own.empty()) return false;
-        bytes.add_one_of(counters, &queue::Counters::live_bytes);
-        late_deletes.add_one_of(counters, &queue::Counters::late_deletes_ignored);
+        for (size_t i = 0; i < summed.size(); ++i) ranges[i].add_one_of(counters, summed[i]);
         std::set<LiveCounts> more;
         for (const LiveCounts& a : sums) {
             for (const LiveCounts& b : own) {
@@ -72,8 +81,10 @@ bool may_have_counts(const std::vector<const QueueJournal*>& partitions, const O
         }
         sums = std::move(more);
     }
-    return sums.contains(reported) && (op.is_sqs() || (bytes.contains(op.counters.live_bytes) &&
-                                                       late_deletes.contains(op.counters.late_deletes_ignored)));
+    for (size_t i = 0; i < summed.size(); ++i) {
+        if (!op.is_sqs() && !ranges[i].contains(op.counters.*summed[i])) return false;
+    }
+    return sums.contains(reported);
 }
 
 // True if the partition was purged during the call, or had nothing to purge.
@@ -197,7 +208,7 @@ void EffectCheck::check_attributes(const QueueAttributes& attributes, const Oper
 
 void EffectCheck::check_status(const Operation& op) const {
     const bool good = std::ranges::any_of(incarnations_, [&](const auto& incarnation) {
-        return (op.is_sqs() || incarnation.first == op.at.queue) && may_have_counts(incarnation.second, op);
+        return (op.is_sqs() || incarnation.first == op.at.queue) && may_have_counts(incarnation.second, op, options_.history.begins_at_older_level);
     });
     if (!good) report("Q14", "the queue had these counts at no time during the call", op);
 }

@@ -71,11 +71,19 @@ public:
     using EveryPart::EveryPart;
 
     void go_on() override {
+        if (!next_part() && misses_totals()) answered_.clear();
         const QueueId part = next_part();
         part ? ask(part, asked_.request.operation) : finish(std::move(result_));
     }
 
 private:
+    // The first partition responds with the totals of those that were removed before. One may have been removed since.
+    bool misses_totals() const {
+        const auto& sum = std::get<wire::QueueStatusResponse>(result_.body);
+        return std::ranges::any_of(sum.record.parts.all, [&sum](const metadata::Parts::Part& part) {
+            return std::ranges::count(sum.parts, part.id, &wire::QueueStatusResponse::Part::id) == 0;
+        });
+    }
     bool took(QueueId part, wire::Response response) override {
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
         if (status == nullptr) return misunderstood();

@@ -19,6 +19,8 @@ constexpr uint16_t upkeep_catalogue_format_version = 8;
 // This one is written once the cluster has used a setting or a policy extension that needs lossless_level. Until then
 // the previous release's `quern backup` can read its snapshots.
 constexpr uint16_t extended_catalogue_format_version = 9;
+// This one is written once a queue has had the totals of a removed partition, which needs evidence_level.
+constexpr uint16_t totals_catalogue_format_version = 10;
 // A cluster at a lower level writes the one that all of its nodes can read.
 constexpr uint16_t mobile_catalogue_format_version = 6;
 constexpr uint16_t elastic_catalogue_format_version = 5;
@@ -69,7 +71,7 @@ public:
     void set_version(uint16_t version) { version_ = version; }
 
 private:
-    uint16_t version_ = extended_catalogue_format_version;
+    uint16_t version_ = totals_catalogue_format_version;
 };
 
 }  // namespace quern::metadata

@@ -169,6 +169,7 @@ struct DecideMove {
     QueueId queue;
     CatalogueVersion move;
     bool moved = false;
+    PartTotals totals{};  // of a partition that this removes
 };
 // Says that both groups know of the decision at `home`, and that `other` has no copy any more.
 struct ForgetCopy {

@@ -22,6 +22,8 @@ constexpr uint8_t rules_flag = 8;
 constexpr uint8_t extensions_flag = 16;
 // Likewise for a queue with a minimum of partitions, which is the last of its extensions.
 constexpr uint8_t minimum_flag = 32;
+// Likewise for a queue that has the totals of removed partitions.
+constexpr uint8_t totals_flag = 64;
 constexpr size_t part_suffix_bytes_max = 21;  // "/ID"
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
@@ -66,6 +68,18 @@ void read_parts(RecordReader& reader, QueueRecord& record) {
         part.closing = reader.below(2) == 1;
     }
     if (!record.parts.version) reader.reject();
+}
+
+void write_totals(ByteWriter& writer, const PartTotals& totals) {
+    writer.u64(totals.size());
+    for (const uint64_t total : totals) writer.u64(total);
+}
+
+PartTotals read_totals(RecordReader& reader) {
+    PartTotals totals(reader.count(part_totals_max));
+    for (uint64_t& total : totals) total = reader.u64();
+    if (totals.empty()) reader.reject();
+    return totals;
 }
 
 void write_texts(ByteWriter& writer, const std::vector<std::string>& texts) {
@@ -209,11 +223,12 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) |
                                    (moved ? moved_flag : 0) | (record.parts.version ? parts_flag : 0) |
                                    (rules ? rules_flag : 0) |
-                                   (record.policies->min_partitions != 1 ? minimum_flag : 0)));
+                                   (record.policies->min_partitions != 1 ? minimum_flag : 0) | (record.removed_totals ? totals_flag : 0)));
     writer.u64(record.owner.value);
     if (record.parts.version) write_parts(writer, record);
     if (rules) write_rules(writer, record.attributes, *record.policies);
     if (extended) write_extensions(writer, *record.policies);
+    if (record.removed_totals) write_totals(writer, *record.removed_totals);
     if (!moved) return;
     writer.u64(record.home.value);
     writer.u64(record.move.value);
@@ -239,7 +254,7 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= extended_catalogue_format_version ? 2 * minimum_flag
+    const uint8_t state = reader.below(reader.version() >= totals_catalogue_format_version ? 2 * totals_flag : reader.version() == extended_catalogue_format_version ? 2 * minimum_flag
                                        : reader.version() >= 7                               ? 2 * rules_flag
                                        : reader.version() == 6                               ? rules_flag
                                                                                              : moved_flag);
@@ -251,6 +266,7 @@ QueueRecord read_queue(RecordReader& reader) {
     if ((state & extensions_flag) != 0) read_extensions(reader, record, has_minimum);
     if (has_minimum != (record.policies->min_partitions != 1)) reader.reject();
     if (((state & rules_flag) != 0) != (record.attributes.has_rules() || record.policies)) reader.reject();
+    if ((state & totals_flag) != 0) record.removed_totals = read_totals(reader);
     if ((state & moved_flag) == 0) return record;
     record.home = CatalogueVersion(reader.u64());
     record.move = CatalogueVersion(reader.u64());

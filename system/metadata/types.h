@@ -64,6 +64,10 @@ struct Parts {
     size_t open_count() const { return static_cast<size_t>(std::ranges::count(all, false, &Part::closing)); }
 };
 
+// How many messages a partition has had sent, deleted and so on. queue/counter_table.h gives the positions.
+using PartTotals = std::vector<uint64_t>;
+constexpr size_t part_totals_max = 32;
+
 // What a user may do, as a bit set.
 enum class Action : uint8_t {
     send = 0,
@@ -166,6 +170,7 @@ struct QueueRecord {
     QueueStateKind state = QueueStateKind::active;
     Parts parts{};
     Seldom<QueuePolicies> policies{};
+    Seldom<PartTotals> removed_totals{};  // the sum over its removed partitions, from evidence_level on
     bool operator==(const QueueRecord&) const = default;
 
     // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.

@@ -48,6 +48,20 @@ constexpr std::array counter_table{
 };
 static_assert(sizeof(Counters) == counter_table.size() * sizeof(uint64_t), "each member of Counters needs a row");
 
+// The catalogue keeps the counters of removed partitions as a list: Transfers::moved, then each counter at its position.
+inline std::vector<uint64_t> totals_of(const Counters& counters, uint64_t moved) {
+    if (counters == Counters{}) return {};
+    std::vector<uint64_t> totals(1 + counter_table.size(), moved);
+    for (const CounterInfo& info : counter_table) totals[1 + info.position] = counters.*info.member;
+    return totals;
+}
+inline void add_totals(const std::vector<uint64_t>& totals, Counters& counters, uint64_t& moved) {
+    if (!totals.empty()) moved += totals[0];
+    for (const CounterInfo& info : counter_table) {
+        if (1 + info.position < totals.size()) counters.*info.member += totals[1 + info.position];
+    }
+}
+
 // Returns the members at the first `count` positions. Does not compile if one of these positions has no row.
 template <size_t count>
 consteval std::array<uint64_t Counters::*, count> counters_by_position() {

@@ -53,6 +53,16 @@ metadata::Parts read_parts(Reader& reader, const fb::Parts* table) {
     return parts;
 }
 
+Offset<flatbuffers::Vector<uint64_t>> make_totals(FlatBufferBuilder& builder, const metadata::PartTotals& totals) {
+    return totals.empty() ? 0 : builder.CreateVector(totals);
+}
+
+metadata::PartTotals read_totals(Reader& reader, const flatbuffers::Vector<uint64_t>* values) {
+    metadata::PartTotals totals(reader.count(values, metadata::part_totals_max));
+    for (size_t i = 0; i < totals.size(); ++i) totals[i] = values->Get(Reader::index(i));
+    return totals;
+}
+
 Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord& record) {
     const auto account = make_text(builder, record.name.account);
     const auto name = make_text(builder, record.name.name);
@@ -60,6 +70,7 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     const auto tags = make_pairs(builder, record.tags);
     const auto parts = make_parts(builder, record.parts);
     const auto policies = make_policies(builder, record.policies);
+    const auto totals = make_totals(builder, *record.removed_totals);
     fb::QueueRecordBuilder table(builder);
     table.add_id(record.id.value);
     table.add_account(account);
@@ -78,6 +89,7 @@ Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const QueueRecord
     table.add_other(record.other.value);
     table.add_parts(parts);
     table.add_policies(policies);
+    table.add_removed_totals(totals);
     return table.Finish();
 }
 
@@ -99,6 +111,7 @@ QueueRecord read_queue(Reader& reader, const fb::QueueRecord* table) {
     record.other = GroupId(table->other());
     record.parts = read_parts(reader, table->parts());
     record.policies = read_policies(reader, table->policies());
+    record.removed_totals = read_totals(reader, table->removed_totals());
     record.state =
         reader.in_range(static_cast<uint8_t>(table->state() - state_offset(record, table->parts() != nullptr)),
                         QueueStateKind::deleting, "a queue's state is out of range");

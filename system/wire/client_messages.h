@@ -384,6 +384,7 @@ struct QueueImageResponse {
     Buffer image;              // queue/transfer/queue_image.h
     bool unused = false;       // see QueueImageParts
     MessageSeq precopy_end{};  // likewise
+    metadata::PartTotals totals{};  // likewise
 };
 // Comes with the error parts_changed.
 struct PartsResponse {

@@ -91,8 +91,9 @@ EncodedBody make_body(FlatBufferBuilder& builder, const PurgeResponse& purge) {
 
 EncodedBody make_body(FlatBufferBuilder& builder, const QueueImageResponse& closed) {
     const auto bytes = static_cast<uint32_t>(closed.image.size());
+    const auto totals = make_totals(builder, closed.totals);
     return {fb::ResponseBody::QueueImageResponse,
-            fb::CreateQueueImageResponse(builder, bytes, closed.unused, closed.precopy_end.value).Union()};
+            fb::CreateQueueImageResponse(builder, bytes, closed.unused, closed.precopy_end.value, totals).Union()};
 }
 
 EncodedBody make_body(FlatBufferBuilder& builder, const PartsResponse& told) {
@@ -193,7 +194,7 @@ std::vector<ErrorCode> read_codes(Reader& reader, const flatbuffers::Vector<uint
 
 QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Pieces& contents) {
     reader.require(contents.can_take(from.image_bytes()), "the image is too short");
-    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end())};
+    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end()), read_totals(reader, from.totals())};
 }
 
 CutResponse read(Reader& reader, const fb::CutResponse& from, Pieces& contents) {

@@ -148,8 +148,9 @@ struct CommandMaker {
                 fb::CreateMoveQueueCommand(builder, o.queue.value, o.to.value, o.version.value).Union()};
     }
     EncodedCommand operator()(const metadata::DecideMove& o) const {
+        const auto totals = make_totals(builder, o.totals);
         return {Kind::DecideMoveCommand,
-                fb::CreateDecideMoveCommand(builder, o.queue.value, o.move.value, o.moved).Union()};
+                fb::CreateDecideMoveCommand(builder, o.queue.value, o.move.value, o.moved, totals).Union()};
     }
     EncodedCommand operator()(const metadata::ForgetCopy& o) const {
         return {Kind::ForgetCopyCommand, fb::CreateForgetCopyCommand(builder, o.queue.value, o.home.value).Union()};
@@ -218,8 +219,8 @@ metadata::ForgetReplica read(Reader&, const fb::ForgetReplicaCommand& from) {
 metadata::MoveQueue read(Reader&, const fb::MoveQueueCommand& from) {
     return {QueueId(from.queue()), GroupId(from.to()), CatalogueVersion(from.version())};
 }
-metadata::DecideMove read(Reader&, const fb::DecideMoveCommand& from) {
-    return {QueueId(from.queue()), CatalogueVersion(from.move()), from.moved()};
+metadata::DecideMove read(Reader& reader, const fb::DecideMoveCommand& from) {
+    return {QueueId(from.queue()), CatalogueVersion(from.move()), from.moved(), read_totals(reader, from.totals())};
 }
 metadata::ForgetCopy read(Reader&, const fb::ForgetCopyCommand& from) {
     return {QueueId(from.queue()), CatalogueVersion(from.home())};

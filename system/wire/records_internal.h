@@ -50,6 +50,8 @@ GrantColumns make_grants(FlatBufferBuilder& builder, const std::vector<metadata:
 std::vector<metadata::Grant> read_grants(Reader& reader, const flatbuffers::Vector<uint8_t>* effects,
                                          const flatbuffers::Vector<uint32_t>* actions, const Texts* prefixes);
 
+Offset<flatbuffers::Vector<uint64_t>> make_totals(FlatBufferBuilder& builder, const metadata::PartTotals& totals);
+metadata::PartTotals read_totals(Reader& reader, const flatbuffers::Vector<uint64_t>* values);
 Offset<fb::Parts> make_parts(FlatBufferBuilder& builder, const metadata::Parts& parts);
 metadata::Parts read_parts(Reader& reader, const fb::Parts* table);
 Offset<fb::QueueRecord> make_queue(FlatBufferBuilder& builder, const metadata::QueueRecord& record);

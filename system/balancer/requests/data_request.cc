@@ -7,6 +7,7 @@
 #include "system/base/tuning.h"
 #include "system/metadata/late_deletes.h"
 #include "system/metadata/validate.h"
+#include "system/queue/counter_table.h"
 
 namespace quern::balancer {
 
@@ -455,6 +456,7 @@ void DataRequest::deliver_with_record(wire::Response response) {
         return refuse(Error(ErrorCode::protocol_error, "the node's response is not a queue status"));
     }
     QUERN_ASSERT(granted_.record != nullptr);
+    queue::add_totals(*granted_.record->removed_totals, status->counters, status->transfers.moved);
     if (std::get<wire::QueueStatusRequest>(arrived_.request.operation).for_change) *status = {};
     status->record = *granted_.record;
     status->settings = context_.catalogue.settings();

@@ -150,7 +150,7 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
     }
     if (record_.is_ending()) {
         return change(
-            metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages)});
+            metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages), closed->totals});
     }
     step_.image = std::move(closed->image);
     step_.precopy_end = closed->precopy_end;

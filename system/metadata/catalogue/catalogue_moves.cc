@@ -38,7 +38,7 @@ CatalogueState::Result CatalogueState::run(const DecideMove& command) {
     const bool again = PLANTED(both_decisions_win) && found->other && found->state == QueueStateKind::active;
     if ((!found->move || found->move != command.move) && !again) return record_has_changed();
     if (command.moved && found->is_ending()) {
-        remove_part(*found);
+        remove_part(*found, command.totals);
         return queues.at(command.queue);
     }
     QueueRecord record = *found;

@@ -94,9 +94,15 @@ CatalogueState::Result CatalogueState::run(const EndPart& command) {
 }
 
 // Deletes a part that is sealed and empty. The janitor drops it, as it does with any deleted queue.
-void CatalogueState::remove_part(QueueRecord part) {
+void CatalogueState::remove_part(QueueRecord part, const PartTotals& totals) {
     QueueRecord whole = queues.at(part.parts.all.front().id);
     std::erase_if(whole.parts.all, [&part](const Parts::Part& one) { return one.id == part.id; });
+    if (settings.level >= evidence_level) {
+        PartTotals sum = *whole.removed_totals;
+        sum.resize(std::max(sum.size(), totals.size()));
+        for (size_t i = 0; i < totals.size(); ++i) sum[i] += totals[i];
+        whole.removed_totals = std::move(sum);
+    }
     update_queue(std::move(whole));
     part.other = {};
     begin_deletion(std::move(part));

@@ -112,6 +112,7 @@ std::optional<Error> CatalogueState::lacks_room(UserId user, const Holding& more
 void CatalogueState::count_queue(const QueueRecord& record) {
     const size_t bytes = record_bytes(record);
     uses_extensions |= record.policies->has_extensions();
+    uses_totals |= static_cast<bool>(record.removed_totals);
     Holding& holding = holdings[record.owner];
     ++holding.queues;
     holding.bytes += bytes;

@@ -18,9 +18,14 @@ uint16_t format_without_extensions(const ClusterRecord& settings) {
     return level == elastic_level ? elastic_catalogue_format_version : fixed_catalogue_format_version;
 }
 
-uint16_t format_version_of(const CatalogueState& state) {
+uint16_t format_without_totals(const CatalogueState& state) {
     const bool is_extended = state.settings.level >= lossless_level && state.uses_extensions;
     return is_extended ? extended_catalogue_format_version : format_without_extensions(state.settings);
+}
+
+uint16_t format_version_of(const CatalogueState& state) {
+    const bool has_totals = state.settings.level >= evidence_level && state.uses_totals;
+    return has_totals ? totals_catalogue_format_version : format_without_totals(state);
 }
 
 template <typename Map>
@@ -111,7 +116,9 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     for (auto& [id, node] : state.nodes) read_elastic(reader, node);
     for (auto& [id, group] : state.groups) read_elastic(reader, group);
     if (reader.version() >= upkeep_catalogue_format_version) read_upkeep(reader, state.settings.upkeep);
-    state.uses_extensions = reader.version() == extended_catalogue_format_version;
+    state.uses_totals = reader.version() == totals_catalogue_format_version;
+    state.uses_extensions =
+        state.uses_totals ? reader.below(2) == 1 : reader.version() == extended_catalogue_format_version;
     if (state.uses_extensions) {
         state.settings.encrypted_disks = reader.below(2) == 1;
         state.settings.accepts_late_deletes = reader.below(2) == 1;
@@ -158,7 +165,7 @@ bool read_queues(RecordReader& reader, CatalogueState& state) {
 bool read_header(RecordReader& reader, CatalogueState& state) {
     if (reader.u32() != magic) return false;
     reader.set_version(reader.u16());
-    if (reader.version() < 1 || reader.version() > extended_catalogue_format_version || reader.u16() != 0) return false;
+    if (reader.version() < 1 || reader.version() > totals_catalogue_format_version || reader.u16() != 0) return false;
     state.index = LogIndex(reader.u64());
     state.time = ClusterTime{reader.i64()};
     state.cluster.high = reader.u64();
@@ -193,7 +200,8 @@ ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_by
         for (const auto& [id, node] : state.nodes) write_elastic(writer, node);
         for (const auto& [id, group] : state.groups) write_elastic(writer, group);
         if (format >= upkeep_catalogue_format_version) write_upkeep(writer, settings.upkeep);
-        if (format == extended_catalogue_format_version) {
+        if (format == totals_catalogue_format_version) writer.u8(state.uses_extensions ? 1 : 0);
+        if (format >= extended_catalogue_format_version && state.uses_extensions) {
             writer.u8(settings.encrypted_disks ? 1 : 0);
             writer.u8(settings.accepts_late_deletes ? 1 : 0);
         }

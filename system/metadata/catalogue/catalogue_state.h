@@ -60,6 +60,7 @@ public:
     RecordMap<std::string, UserRecord> users;
     ClusterRecord settings;
     bool uses_extensions = false;  // see extended_catalogue_format_version; stays set, since replies keep old records
+    bool uses_totals = false;      // likewise, for totals_catalogue_format_version
     std::map<NodeId, NodeRecord> nodes;
     std::map<GroupId, GroupRecord> groups;
     SessionTable sessions;  // with replies as session_codec.h makes them
@@ -163,7 +164,7 @@ private:
     // Stores and announces a changed record of an active queue, and those of its other parts.
     QueueRecord update_queue(QueueRecord record);
     void share_with_parts(QueueRecord& whole);
-    void remove_part(QueueRecord part);
+    void remove_part(QueueRecord part, const PartTotals& totals);
     // Puts an active queue, or a part, into the state `deleting`, under the present version.
     QueueRecord begin_deletion(QueueRecord record);
     void replace_queue(const QueueRecord& record);

@@ -2,6 +2,7 @@
 #include "system/queue/transfer/queue_image.h"
 
 #include "system/base/planted/planted_bug.h"
+#include "system/queue/counter_table.h"
 #include "system/queue/encoding.h"
 #include "system/queue/group_impl.h"
 #include "system/queue/transfer/decoded_queue_image.h"
@@ -146,6 +147,8 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
     state.queues.push_back({id, queue->share()});
     Result<QueueImageParts> parts = encode_parts(std::move(state), contents_from);
     if (parts) parts->unused = unused;
+    const QueueData& data = queue->data();
+    if (parts && unused) parts->totals = totals_of(data.counters, data.extras ? data.extras->moved : 0);
     // A balancer that takes over a move does not know of the pre-copy. If the contents leave no room for the replies, it
     // gets them first.
     const bool wants_all_contents = contents_from == MessageSeq{1} && queue->data().counters.live_bytes > 0;

@@ -33,7 +33,7 @@ struct ImageAnswer {
             image.append(std::move(*content));
         }
         wire::Response response = answers.at_now(queue);
-        response.body = wire::QueueImageResponse{image.flatten(), parts.unused, parts.precopy_end};
+        response.body = wire::QueueImageResponse{image.flatten(), parts.unused, parts.precopy_end, parts.totals};
         answers.give(id, std::move(response));
     }
 
