@@ -3,6 +3,7 @@
 
 #include "system/base/base64.h"
 #include "system/sqs/actions.h"
+#include "system/sqs/message_id.h"
 
 namespace quern::sqs {
 
@@ -123,6 +124,7 @@ public:
         }
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
         if (status == nullptr) return misunderstood();
+        is_cancelling_ = true;
         for (const queue::Redrive& redrive : status->transfers.redrives) {
             if (id_of(status->record.id, redrive.id) == task_)
                 return ask(source_, wire::CancelRedriveRequest{redrive.id});
@@ -130,6 +132,7 @@ public:
         return refused(Error(ErrorCode::not_found));
     }
     Step refused(const Error& error) override {
+        if (error.code == ErrorCode::access_denied && !std::exchange(is_cancelling_, true)) return cancel_unseen();
         if (error.code == ErrorCode::not_found) return Fault{FaultKind::resource_not_found, "Task does not exist."};
         if (error.code == ErrorCode::invalid_argument)
             return Fault{FaultKind::invalid_parameter_value, "Only active tasks can be cancelled."};
@@ -137,7 +140,20 @@ public:
     }
 
 private:
+    // A user who may not look at the queue names it by the id in the handle, which no later queue of that name has.
+    Step cancel_unseen() {
+        std::string digits = task_;
+        std::erase(digits, '-');
+        const Result<queue::MessageId> bits = queue::message_id_from_text(digits.size() == 32 ? digits.insert(16, "-") : "");
+        if (!bits) return refused(Error(ErrorCode::not_found));
+        const queue::MessageId task = message_of({bits->queue.value, bits->seq.value}, caller_.cluster);
+        wire::Request request = ask(source_, wire::CancelRedriveRequest{~task.seq.value << 2 >> 2});
+        request.queue = task.queue;
+        return task.queue ? Step(std::move(request)) : refused(Error(ErrorCode::not_found));
+    }
+
     std::string task_;
+    bool is_cancelling_ = false;
 };
 
 class ListMoveTasks final : public OnMoveTask {
