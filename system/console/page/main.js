@@ -60,12 +60,12 @@ function go() {
   refresh();
 }
 
-// A message's id holds its number, which means something on the page of its queue.
+// A message's id holds its partition and number, which mean something on the page of its queue.
 function find(event) {
   event.preventDefault();
-  const input = event.currentTarget.elements.words, words = input.value.trim(), id = words.match(/^[0-9a-f]{16}-([0-9a-f]{16})$/);
+  const input = event.currentTarget.elements.words, words = input.value.trim(), id = words.match(/^([0-9a-f]{16})-([0-9a-f]{16})$/);
   input.value = "";
-  location.hash = id && page.look?.queue ? `${linkTo(page.title)}/${parseInt(id[1], 16)}` : "#/find/" + encodeURIComponent(words);
+  location.hash = id && page.look?.queue ? `${linkTo(page.title)}/${parseInt(id[1], 16)}-${parseInt(id[2], 16)}` : "#/find/" + encodeURIComponent(words);
   document.getElementById("main").focus();
 }
 
