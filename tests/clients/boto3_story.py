@@ -10,8 +10,13 @@ import time
 import boto3
 import botocore.exceptions
 
+from command_line import adapt
+from queue_kinds import ACCOUNT, QUALIFIER, URL_PATH
+
 ENDPOINT = os.environ["AWS_ENDPOINT_URL"]
 sqs = boto3.client("sqs", endpoint_url=ENDPOINT)
+sqs.meta.events.register("after-call.sqs.CreateQueue",
+                         lambda parsed, **_: "QueueUrl" in parsed and adapt(parsed["QueueUrl"].split("/")[-1]))
 
 
 def refused(code, call, **parameters):
@@ -28,10 +33,10 @@ def attributes(url):
 
 
 def queues():
-    assert boto3.client("sts", endpoint_url=ENDPOINT).get_caller_identity()["Arn"] == "arn:aws:iam::000000000000:user/team"
+    assert boto3.client("sts", endpoint_url=ENDPOINT).get_caller_identity()["Arn"] == f"arn:aws:iam::{ACCOUNT}:user/team"
     assert "QueueUrls" not in sqs.list_queues()
     url = sqs.create_queue(QueueName="jobs", Attributes={"VisibilityTimeout": "300"}, tags={"a": "1"})["QueueUrl"]
-    assert url == ENDPOINT + "/000000000000/jobs" == sqs.get_queue_url(QueueName="jobs")["QueueUrl"]
+    assert url == ENDPOINT + URL_PATH + "jobs" == sqs.get_queue_url(QueueName="jobs")["QueueUrl"]
     assert sqs.create_queue(QueueName="jobs")["QueueUrl"] == url
     assert sqs.create_queue(QueueName="jobs", Attributes={"DelaySeconds": "0"})["QueueUrl"] == url
     error = refused("QueueAlreadyExists", sqs.create_queue, QueueName="jobs", Attributes={"DelaySeconds": "1"})
@@ -42,7 +47,7 @@ def queues():
     sqs.set_queue_attributes(QueueUrl=url, Attributes={"MessageRetentionPeriod": "600"})
     sqs.set_queue_attributes(QueueUrl=url, Attributes={"RedrivePolicy": ""})
     wanted = {"MessageRetentionPeriod": "600", "VisibilityTimeout": "300", "MaximumMessageSize": "1048576",
-              "QueueArn": "arn:aws:sqs:eu-west-1:000000000000:jobs"}
+              "QueueArn": f"arn:aws:sqs:eu-west-1:{ACCOUNT}:jobs"}
     assert wanted.items() <= attributes(url).items()
     assert abs(int(attributes(url)["CreatedTimestamp"]) - time.time()) < 120
     sqs.tag_queue(QueueUrl=url, Tags={"b": "<&>", "c": ""})
@@ -165,7 +170,7 @@ def dead_letters(url):
     [dead] = sqs.receive_message(QueueUrl=failed, **look)["Messages"]
     assert dead["MessageId"] == sent["MessageId"]
     assert dead["Attributes"]["DeadLetterQueueSourceArn"] == attributes(url)["QueueArn"]
-    subprocess.run(["quern", "redrive", "start", "failed"], check=True)
+    subprocess.run(["quern", "redrive", "start", QUALIFIER + "failed"], check=True)
     [back] = sqs.receive_message(QueueUrl=url, **look)["Messages"]
     assert (back["Body"], back["Attributes"]["ApproximateReceiveCount"]) == ("poison", "1")
     assert "Messages" not in sqs.receive_message(QueueUrl=failed)

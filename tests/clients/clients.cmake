@@ -8,6 +8,17 @@ foreach(client ${clients})
              COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/run.py ${CMAKE_BINARY_DIR} ${client})
     set_tests_properties(clients.${client} PROPERTIES TIMEOUT 600)
 endforeach()
+# The same stories on other kinds of queue (tests/operation/queue_kinds.py).
+set(variants boto3.partitions)
+if(QUERN_FULL_TESTS)
+    list(APPEND variants boto3.region boto3.account command_line.partitions command_line.account)
+endif()
+foreach(variant ${variants})
+    string(REGEX MATCH "(.+)[.](.+)" _ ${variant})
+    add_test(NAME clients.${variant}
+             COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/run.py ${CMAKE_BINARY_DIR} ${CMAKE_MATCH_1})
+    set_tests_properties(clients.${variant} PROPERTIES TIMEOUT 600 ENVIRONMENT QUERN_TEST_QUEUES=${CMAKE_MATCH_2})
+endforeach()
 add_test(NAME clients.boto3_retries
          COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/boto3_retries.py ${CMAKE_BINARY_DIR})
 set_tests_properties(clients.boto3_retries PROPERTIES TIMEOUT 600)

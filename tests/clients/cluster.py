@@ -3,6 +3,7 @@ import pathlib
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).absolute().parents[1] / "operation"))
+import queue_kinds  # noqa: E402
 from site_of_nodes import ManualSite, write_secret  # noqa: E402
 
 BALANCER = 4
@@ -22,14 +23,16 @@ class Cluster(ManualSite):
 
     def settings(self, node):
         if node is self.nodes[-1]:
-            return {"role": "balancer", "client": f"{node.host}:7400", "sqs": f"{node.host}:9324"}
+            return {"role": "balancer", "client": f"{node.host}:7400", "sqs": f"{node.host}:9324",
+                    **queue_kinds.SETTINGS}
         return {"role": "storage", "peer": f"{node.host}:7500"}
 
     def __enter__(self):
         try:
             self.start(self.programs / "quernd")
             write_secret(self.folder / "user.secret", SECRET)
-            self.quern("user", "create", "team", "--access-key", KEY, "--secret-file", self.folder / "user.secret")
+            self.quern("user", "create", "team", "--access-key", KEY, "--secret-file", self.folder / "user.secret",
+                       "--account", queue_kinds.ACCOUNT)
             self.quern("user", "grant", "team", "all")
         except BaseException:
             self.__exit__(True)
@@ -50,6 +53,8 @@ class Cluster(ManualSite):
         if self.killed:
             self.killed.start(self.programs / "quernd")
             self.await_health()
-        self.killed = self.nodes[self.json("queue", "show", queue)["leader"] - 1]
+        shown = self.json("--key", KEY, "--secret-file", self.folder / "user.secret", "queue", "show",
+                          queue_kinds.QUALIFIER + queue)
+        self.killed = self.nodes[shown["leader"] - 1]
         assert self.killed.pid(), "the leader has ended by itself"
         self.killed.stop()

@@ -1,9 +1,14 @@
 """Helps stories to run the command `quern`."""
 import json
 import os
+import pathlib
 import shlex
 import subprocess
+import sys
 import time
+
+sys.path.append(str(pathlib.Path(__file__).absolute().parents[1] / "operation"))
+import queue_kinds  # noqa: E402
 
 
 def run(line, stdin=None):
@@ -14,7 +19,13 @@ def quern(line, stdin=None):
     """Returns the output of a command that must succeed."""
     done = run(line, stdin)
     assert done.returncode == 0, (line, done.stderr)
+    if line.startswith("queue create "):
+        adapt(line.split()[2])
     return done.stdout
+
+
+def adapt(queue):
+    queue_kinds.adapt(queue, lambda *words: answer(" ".join(words)))
 
 
 def objects(line):

@@ -47,6 +47,7 @@ def tell_story(build, client, arguments, folder):
                            AWS_REGION="eu-west-1", AWS_DEFAULT_REGION="eu-west-1", KILLED=str(killed))
         environment.update(PATH=f"{build}/bin:{environment['PATH']}", QUERN_ENDPOINTS=f"{cluster.host}:7400",
                            QUERN_KEY=KEY, QUERN_SECRET_FILE=f"{folder}/user.secret")
+        environment["QUERN_TEST_QUEUES"] = os.environ.get("QUERN_TEST_QUEUES", "plain")
         if cluster.tls:
             environment["AWS_CA_BUNDLE"] = environment["QUERN_AUTHORITY"] = f"{folder}/authority.crt"
         command = ["timeout", "400", *STORIES[client], *arguments]

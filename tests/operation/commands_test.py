@@ -10,7 +10,8 @@ import unittest
 import boto3
 import botocore.exceptions
 
-from site_of_nodes import MEMORY_CAP, Site, SiteTest, fetch, until
+import queue_kinds
+from site_of_nodes import MEMORY_CAP, Site, SiteTest, fetch, until, write_secret
 
 PIPES = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
 
@@ -29,12 +30,21 @@ class OneNode(SiteTest):
     def setUpClass(cls):
         cls.site = Site(numbers=(1,))
         cls.addClassCleanup(cls.site.close)
+        config = cls.site.nodes[0].folder / "node.toml"
+        settings = "".join(f'{key} = "{value}"\n' for key, value in queue_kinds.SETTINGS.items())
+        config.write_text(settings + config.read_text())
         cls.site.start()
+        if queue_kinds.KIND == "account":
+            user = cls.site.json("user", "create", "tenant", "--account", queue_kinds.ACCOUNT)
+            cls.site.quern("user", "grant", "tenant", "all")
+            cls.site.environment.update(QUERN_KEY=user["key"], QUERN_SECRET_FILE=str(cls.site.folder / "tenant.secret"))
+            write_secret(cls.site.folder / "tenant.secret", user["secret"])
 
     def queue(self, *options, suffix="", lines=""):
         """Creates a queue that is named after the test."""
-        name = self._testMethodName[5:65] + suffix
+        name = queue_kinds.QUALIFIER + self._testMethodName[5:65] + suffix
         self.site.quern("queue", "create", name, *options)
+        queue_kinds.adapt(name, self.site.json)
         if lines:
             self.site.quern("send", name, "--lines", "-", *(["--group", "g"] if ".fifo" in name else []), stdin=lines)
         return name
