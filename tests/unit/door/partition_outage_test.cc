@@ -1,4 +1,4 @@
-// The SQS attributes for partitions, and what an SDK's sends do while a partition has no majority.
+// The SQS attributes for partitions, and what an SDK's calls do while a partition has no majority.
 #include <set>
 
 #include "tests/unit/door/door_site.h"
@@ -108,17 +108,64 @@ TEST_F(DoorPartitions, first_attempts_avoid_a_partition_without_a_minimum_too) {
     expect_sends_to_avoid(1);
 }
 
-TEST_F(DoorPartitions, without_a_minimum_the_first_partition_holds_up_only_its_own_sends) {
+TEST_F(DoorPartitions, first_attempts_avoid_the_first_partition_without_a_minimum_too) {
     ASSERT_EQ(sqs.call("SetQueueAttributes", R"("Attributes":{"QuernMinPartitions":"1"})").status, 200);
-    cut({record().group});
-    world.run_for(Duration::seconds(5));
-    bool sent = false;
-    for (int i = 0; i < 6 && !sent; ++i) {
-        SqsClient client(*this, 2);
-        client.set_invocation("a" + std::to_string(i), 1);
-        sent = client.send("x").status == 200;
+    expect_sends_to_avoid(0);
+}
+
+TEST_F(DoorPartitions, an_idle_receive_ends_at_its_wait_time_and_a_retry_is_served_at_once) {
+    for (const size_t partition : {0U, 2U}) {
+        const QueueId failed = record().parts.all.at(partition).id;
+        cut({catalogue().find_queue(failed)->group});
+        EXPECT_EQ(sqs.call("ReceiveMessage").status, 200);
+        for (const int attempt : {1, 2}) {
+            sqs.set_invocation(fmt::format("idle{}{}", partition, attempt), attempt);
+            const SimTime start = world.now();
+            const SqsAnswer empty = sqs.call("ReceiveMessage", R"("WaitTimeSeconds":3)");
+            EXPECT_EQ(empty.body, "{}");
+            EXPECT_NE(empty.head.find(fmt::format("X-Quern-Skipped-Partitions: {}\r\n", failed.value)),
+                      std::string::npos);
+            EXPECT_EQ((world.now() - start).to_milliseconds() / 100, 30);
+        }
+        ASSERT_EQ(SqsClient(*this).send("x").status, 200);
+        sqs.set_invocation(fmt::format("retry{}", partition), 2);
+        const SimTime start = world.now();
+        EXPECT_EQ(sqs.call("ReceiveMessage", R"("VisibilityTimeout":3600)").field("Body"), "x");
+        EXPECT_LT(world.now() - start, Duration::milliseconds(100));
+        sqs.headers.clear();
+        cut({});
+        ASSERT_TRUE(settle());
     }
-    EXPECT_TRUE(sent);
+}
+
+TEST_F(DoorPartitions, a_receive_in_doubt_leaves_its_partition_and_its_leases_expire) {
+    const size_t count = send_many("a", 1).size();
+    cut({catalogue().find_queue(record().parts.all.at(1).id)->group});  // its leader still accepts receives
+    const SimTime start = world.now();
+    std::set<std::string> ids;
+    const auto receive_all = [&] {
+        for (size_t i = 0; i < count; ++i) {
+            const SqsAnswer answer = sqs.call("ReceiveMessage", R"("VisibilityTimeout":20)");
+            ASSERT_EQ(answer.status, 200) << answer.body;
+            if (!answer.says("Messages")) continue;
+            ids.insert(answer.field("MessageId"));
+            sqs.call("DeleteMessage", R"("ReceiptHandle":")" + answer.field("ReceiptHandle") + '"');
+        }
+    };
+    receive_all();
+    EXPECT_LT(world.now() - start, Duration::seconds(5));
+    EXPECT_LT(ids.size(), count);
+    cut({});
+    world.run_for(Duration::seconds(30));
+    receive_all();
+    EXPECT_EQ(ids.size(), count);
+}
+
+TEST_F(DoorPartitions, a_receive_fails_if_no_partition_has_a_leader) {
+    std::set<GroupId> groups;
+    for (const metadata::Parts::Part& part : record().parts.all) groups.insert(catalogue().find_queue(part.id)->group);
+    cut(groups);
+    EXPECT_GE(sqs.call("ReceiveMessage").status, 500);
 }
 
 TEST_F(DoorPartitions, a_retry_waits_for_the_partition_that_may_have_its_message) {

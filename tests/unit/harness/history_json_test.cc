@@ -66,7 +66,7 @@ TEST(HistoryJson, every_field_of_sqs_and_management_calls_survives) {
         R"("priority_levels":2,"paused":3,"receives_max":5},"tags":{"a":"1","b":""},"sqs":{"action":"CreateQueue",)"
         R"("attempts":3,"doubtful":2,"own_delay_ms":9,"status":500,"error":"InternalFailure",)"
         R"("retried_after":"unavailable","violation":"no request id","forgery_accepted":true,)"
-        R"("withheld":{"queue":7,"seq":8}}})"
+        R"("withheld":{"queue":7,"seq":8},"skipped":[7,9]}})"
         "\n"
         R"({"type":"op","client":1,"ordinal":1,"kind":"list_queues","invoked_ns":2,"outcome":"info","prefix":"q",)"
         R"("after":"q0","names":["q1","q2"],"more":true,"label":"p","redrives":[{"id":2,"state":"cancelling",)"

@@ -132,6 +132,22 @@ CheckOptions in_simulator(const Disturbances& disturbances) {
     return {.started_wall_ms = 1, .prompt_ms = 1'000, .disturbances = &disturbances};
 }
 
+TEST(Emptiness, a_skipped_partition_excuses_only_its_own_messages_and_needs_a_fault) {
+    WrittenHistory h;
+    h.history.operations[0].attributes.partitions = 2;
+    h.send(10, "a", 1);
+    Operation& empty = h.receive_nothing(20);
+    h.receive(30, "a", 1, 1);
+    Disturbances faults;
+    empty.sqs.skipped = {QueueId(7)};
+    EXPECT_TRUE(h.fails("L35", in_simulator(faults)));
+    faults.add({"network"});
+    EXPECT_FALSE(h.fails("L35", in_simulator(faults)));
+    EXPECT_FALSE(h.fails("L5", in_simulator(faults)));
+    empty.sqs.skipped = {QueueId(8)};
+    EXPECT_TRUE(h.fails("L5", in_simulator(faults)));
+}
+
 TEST(Emptiness, damage_excuses_only_its_groups_while_it_lasts_and_peers_cannot_help) {
     WrittenHistory h;
     h.send(10, "a", 1);

@@ -240,6 +240,9 @@ TEST(CheckSqs, reports_violations_forgeries_and_withheld_messages) {
     EXPECT_EQ(invariants(), "");
     second.at.queue = QueueId(7);
     second.seen.emplace_back().seq = MessageSeq(3);
+    first.sqs.skipped = {QueueId(7)};
+    EXPECT_EQ(invariants(), "");
+    first.sqs.skipped = {QueueId(8)};
     EXPECT_EQ(invariants(), "Q10");
     first.sqs = {};
     first.sqs.violation = "MessageId is missing";

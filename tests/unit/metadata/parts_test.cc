@@ -93,6 +93,20 @@ TEST_F(QueueParts, only_one_that_closes_ends_and_only_when_that_is_decided) {
     EXPECT_EQ(state.find_queue(second)->state, QueueStateKind::deleting);
 }
 
+TEST_F(QueueParts, keep_their_totals_and_their_version_only_from_level_8) {
+    for (const uint32_t level : {lossless_level, evidence_level, evidence_level}) {
+        state.settings.level = level;
+        ASSERT_EQ(add(2), ok);
+        const CatalogueVersion before = version();
+        ASSERT_EQ(code(TagQueue{queue().name, {{"at", std::to_string(before.value)}}, {}}), ok);
+        EXPECT_EQ(version() == before, level == evidence_level);
+        ASSERT_EQ(code(ClosePart{part(1).id, true, version()}), ok);
+        ASSERT_EQ(code(EndPart{part(1).id, version()}), ok);
+        ASSERT_EQ(code(DecideMove{part(1).id, part(1).move, true, {1, 0, 7}}), ok);
+    }
+    EXPECT_EQ(*queue().removed_totals, (PartTotals{2, 0, 14}));
+}
+
 TEST_F(QueueParts, a_deleted_queue_is_forgotten_after_its_parts) {
     ASSERT_EQ(add(2), ok);
     DeleteQueue deletion;
