@@ -118,7 +118,8 @@ private:
     // A gateway may do without a partition only while a fault can have kept it from that partition's leader.
     void check_skipped(const Operation& op) {
         const Disturbances* disturbances = options_.disturbances;
-        const bool disturbed = disturbances != nullptr ? disturbances->excuse(op, Excuse::delay) : options_.prompt_ms == 0;
+        const bool disturbed =
+            disturbances != nullptr ? disturbances->excuse(op, Excuse::delay) : options_.prompt_ms == 0;
         if (story_.partitioned && disturbed) return;
         verdict_.add("L35", "a receive skipped a partition without a cause: " + to_string(op), op.returned_ns);
     }

@@ -16,7 +16,8 @@ void check_sqs(const History& history, const CheckOptions& options, Verdict& ver
         }
         // Wrong clocks can end a lease early.
         const bool was_asked = std::ranges::count(op.sqs.skipped, op.sqs.withheld.queue) == 0;
-        if (op.sqs.withheld.seq && was_asked && options.started_wall_ms_at(op.returned_ns) != 0) withheld[op.sqs.withheld] = &op;
+        if (op.sqs.withheld.seq && was_asked && options.started_wall_ms_at(op.returned_ns) != 0)
+            withheld[op.sqs.withheld] = &op;
         for (size_t i = 0; i < op.seen.size() && !withheld.empty(); ++i) {
             const auto found = withheld.find({op.at.queue, op.seen[i].seq});
             if (found == withheld.end() || op.invoked_ns < found->second->returned_ns) continue;

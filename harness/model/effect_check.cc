@@ -208,7 +208,8 @@ void EffectCheck::check_attributes(const QueueAttributes& attributes, const Oper
 
 void EffectCheck::check_status(const Operation& op) const {
     const bool good = std::ranges::any_of(incarnations_, [&](const auto& incarnation) {
-        return (op.is_sqs() || incarnation.first == op.at.queue) && may_have_counts(incarnation.second, op, options_.history.begins_at_older_level);
+        return (op.is_sqs() || incarnation.first == op.at.queue) &&
+               may_have_counts(incarnation.second, op, options_.history.begins_at_older_level);
     });
     if (!good) report("Q14", "the queue had these counts at no time during the call", op);
 }

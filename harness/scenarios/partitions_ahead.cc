@@ -175,8 +175,10 @@ private:
         for (int i = 0; i < ahead_sends; ++i) {
             if (!send(client, false)) return;
         }
-        const Error refusal = call(client, wire::StartRedriveRequest{{ahead_target, random_.chance(1, 2) ? 0U : 20U}}).error;
-        if (!expect(refusal.code == ErrorCode::ok, "Q30", "a partitioned queue cannot be redriven: " + refusal.to_string()) ||
+        const Error refusal =
+            call(client, wire::StartRedriveRequest{{ahead_target, random_.chance(1, 2) ? 0U : 20U}}).error;
+        if (!expect(refusal.code == ErrorCode::ok, "Q30",
+                    "a partitioned queue cannot be redriven: " + refusal.to_string()) ||
             !send(client, false))
             return;
         wire::QueueStatusResponse status;

@@ -60,7 +60,8 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     const bool gone = error.code == ErrorCode::queue_does_not_exist;
     const bool did_nothing = error.outcome == Outcome::not_applied || looks_up_;
     const bool sends = std::holds_alternative<wire::SendRequest>(asked_.request.operation);
-    const bool not_there = looks_up_ ? error.code == ErrorCode::not_found : sends && error.code == ErrorCode::already_exists;
+    const bool not_there =
+        looks_up_ ? error.code == ErrorCode::not_found : sends && error.code == ErrorCode::already_exists;
     if (gone && did_nothing && part != queue_->id() && queue_->parts().find(part) != nullptr) {
         if (!PLANTED(refusal_hides_partition)) return ask_for_list(part);
         std::erase(const_cast<metadata::Parts&>(queue_->parts()).all,

@@ -127,7 +127,7 @@ void peek(Arguments& given, Command& command) {
     const bool takes_all = !search.state && search.text.empty();
     command.request.operation = wire::PeekRequest{MessageSeq(given.number("from")),
                                                   static_cast<uint32_t>(takes_all ? search.found_max : found_max),
- QueueId(given.number("from_part"))};
+                                                  QueueId(given.number("from_part"))};
 }
 
 void explain(Arguments& given, Command& command) {

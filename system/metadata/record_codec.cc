@@ -220,10 +220,10 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     const bool moved = record.home || record.move;
     const bool rules = record.attributes.has_rules() || record.policies;
     const bool extended = record.policies->has_extensions();
-    writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) |
-                                   (moved ? moved_flag : 0) | (record.parts.version ? parts_flag : 0) |
-                                   (rules ? rules_flag : 0) |
-                                   (record.policies->min_partitions != 1 ? minimum_flag : 0) | (record.removed_totals ? totals_flag : 0)));
+    writer.u8(static_cast<uint8_t>(
+        static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) | (moved ? moved_flag : 0) |
+        (record.parts.version ? parts_flag : 0) | (rules ? rules_flag : 0) |
+        (record.policies->min_partitions != 1 ? minimum_flag : 0) | (record.removed_totals ? totals_flag : 0)));
     writer.u64(record.owner.value);
     if (record.parts.version) write_parts(writer, record);
     if (rules) write_rules(writer, record.attributes, *record.policies);
@@ -254,10 +254,11 @@ QueueRecord read_queue(RecordReader& reader) {
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= totals_catalogue_format_version ? 2 * totals_flag : reader.version() == extended_catalogue_format_version ? 2 * minimum_flag
-                                       : reader.version() >= 7                               ? 2 * rules_flag
-                                       : reader.version() == 6                               ? rules_flag
-                                                                                             : moved_flag);
+    const uint8_t state = reader.below(reader.version() >= totals_catalogue_format_version     ? 2 * totals_flag
+                                       : reader.version() == extended_catalogue_format_version ? 2 * minimum_flag
+                                       : reader.version() >= 7                                 ? 2 * rules_flag
+                                       : reader.version() == 6                                 ? rules_flag
+                                                                                               : moved_flag);
     record.state = static_cast<QueueStateKind>(state & (moved_flag - 1));
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
     if ((state & parts_flag) != 0) read_parts(reader, record);

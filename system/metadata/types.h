@@ -187,7 +187,8 @@ struct QueueRecord {
         own.fifo = is_fifo_name(name.name);
         if (policies && policies->dead_letter_queue == whole_name()) own.receives_max = 0;
         if (const size_t count = parts.all.size(); count > 1) {
-            const auto place = static_cast<uint64_t>(std::ranges::find(parts.all, id, &Parts::Part::id) - parts.all.begin());
+            const auto place =
+                static_cast<uint64_t>(std::ranges::find(parts.all, id, &Parts::Part::id) - parts.all.begin());
             const uint64_t limit = own.leased_messages_max;
             own.leased_messages_max = std::max<uint64_t>(1, limit / count + (place < limit % count ? 1 : 0));
         }

@@ -153,8 +153,9 @@ Findings explain_partitions(const PartitionFindings& all) {
     if (counters.leased >= all.leased_messages_max) {
         findings.push_back(lease_limit_finding(counters.leased));
     } else if (std::ranges::count(all.findings, "lease_limit", &Finding::reason) > 0) {
-        findings.push_back({"lease_limit", fmt::format("a partition has used up its share of the {} leases that the queue allows",
-                                                       all.leased_messages_max)});
+        findings.push_back(
+            {"lease_limit", fmt::format("a partition has used up its share of the {} leases that the queue allows",
+                                        all.leased_messages_max)});
     }
     add_count("ready", counters.ready, ready_text, findings);
     if (counters.live() > 0 || all.leaderless.empty()) add_other_counts(counters, all.transfers, findings);
@@ -162,9 +163,11 @@ Findings explain_partitions(const PartitionFindings& all) {
     if (counters.late_deletes_ignored > 0) findings.push_back(late_deletes_finding(counters.late_deletes_ignored));
     keep("nobody_asks");
     for (const QueueId id : all.leaderless) {
-        findings.push_back({"partition_unavailable",
-                            fmt::format("partition {} has no leader, so its messages are neither delivered nor counted; "
-                                        "see `quern cluster status`", id.value)});
+        findings.push_back(
+            {"partition_unavailable",
+             fmt::format("partition {} has no leader, so its messages are neither delivered nor counted; "
+                         "see `quern cluster status`",
+                         id.value)});
     }
     return findings;
 }

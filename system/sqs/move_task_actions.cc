@@ -144,7 +144,8 @@ private:
     Step cancel_unseen() {
         std::string digits = task_;
         std::erase(digits, '-');
-        const Result<queue::MessageId> bits = queue::message_id_from_text(digits.size() == 32 ? digits.insert(16, "-") : "");
+        const Result<queue::MessageId> bits =
+            queue::message_id_from_text(digits.size() == 32 ? digits.insert(16, "-") : "");
         if (!bits) return refused(Error(ErrorCode::not_found));
         const queue::MessageId task = message_of({bits->queue.value, bits->seq.value}, caller_.cluster);
         wire::Request request = ask(source_, wire::CancelRedriveRequest{~task.seq.value << 2 >> 2});

@@ -35,7 +35,8 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const ListQueuesRequest&
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const ExplainRequest& explain) {
-    return {fb::Operation::ExplainRequest, fb::CreateExplainRequest(builder, explain.seq.value, explain.covers_parts).Union()};
+    return {fb::Operation::ExplainRequest,
+            fb::CreateExplainRequest(builder, explain.seq.value, explain.covers_parts).Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveRequest& start) {
@@ -46,7 +47,9 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const StartRedriveReques
     const auto shares = make_shares(builder, start.redrive.shares);
     const auto kind = choice ? fb::Operation::RedriveChosen : fb::Operation::StartRedriveRequest;
     return {start.surveys ? fb::Operation::RedriveSurvey : kind,
-            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second, source, error, start.covers_parts, shares).Union()};
+            fb::CreateStartRedriveRequest(builder, destination, start.redrive.per_second, source, error,
+                                          start.covers_parts, shares)
+                .Union()};
 }
 
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CancelRedriveRequest& cancel) {
@@ -178,7 +181,8 @@ ListQueuesRequest read(Reader& reader, const fb::ListQueuesRequest& from) {
             from.with_readable()};
 }
 StartRedriveRequest read(Reader& reader, const fb::StartRedriveRequest& from) {
-    return {{reader.text(from.destination()), from.per_second(), {}, read_shares(reader, from.shares())}, from.covers_parts()};
+    return {{reader.text(from.destination()), from.per_second(), {}, read_shares(reader, from.shares())},
+            from.covers_parts()};
 }
 StartRedriveRequest read_chosen(Reader& reader, const fb::StartRedriveRequest& from, bool surveys) {
     StartRedriveRequest start = read(reader, from);
@@ -215,7 +219,8 @@ Result<Operation> read_admin(Reader& reader, const fb::Request& from) {
     switch (from.operation_type()) {
         case fb::Operation::CreateQueueRequest: return read(reader, *from.operation_as_CreateQueueRequest());
         case fb::Operation::ExplainRequest:
-            return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq()), from.operation_as_ExplainRequest()->covers_parts()};
+            return ExplainRequest{MessageSeq(from.operation_as_ExplainRequest()->seq()),
+                                  from.operation_as_ExplainRequest()->covers_parts()};
         case fb::Operation::StartRedriveRequest: return read(reader, *from.operation_as_StartRedriveRequest());
         case fb::Operation::RedriveChosen: return read_chosen(reader, *from.operation_as_RedriveChosen(), false);
         case fb::Operation::RedriveSurvey: return read_chosen(reader, *from.operation_as_RedriveSurvey(), true);

@@ -112,7 +112,8 @@ EncodedBody make_admin(FlatBufferBuilder& builder, const ExplainResponse& body) 
 
 EncodedBody make_admin(FlatBufferBuilder& builder, const RedriveResponse& body) {
     const fb::RedriveShare share = make_share(body.share);
-    return {fb::ResponseBody::RedriveResponse, fb::CreateRedriveResponse(builder, body.id, body.moved, body.share.partition ? &share : nullptr).Union()};
+    return {fb::ResponseBody::RedriveResponse,
+            fb::CreateRedriveResponse(builder, body.id, body.moved, body.share.partition ? &share : nullptr).Union()};
 }
 
 EncodedBody make_admin(FlatBufferBuilder& builder, const QueueResponse& body) {
@@ -148,7 +149,8 @@ Result<ResponseBody> read_admin(Reader& reader, const fb::Response& from) {
         case fb::ResponseBody::QueueStatusResponse: return read(reader, *from.body_as_QueueStatusResponse());
         case fb::ResponseBody::ExplainResponse: return read(reader, *from.body_as_ExplainResponse());
         case fb::ResponseBody::RedriveResponse:
-            return RedriveResponse{from.body_as_RedriveResponse()->id(), from.body_as_RedriveResponse()->moved(), read_share(from.body_as_RedriveResponse()->share())};
+            return RedriveResponse{from.body_as_RedriveResponse()->id(), from.body_as_RedriveResponse()->moved(),
+                                   read_share(from.body_as_RedriveResponse()->share())};
         case fb::ResponseBody::QueueResponse:
             return QueueResponse{read_queue(reader, from.body_as_QueueResponse()->record())};
         case fb::ResponseBody::ListQueuesResponse: return read(reader, *from.body_as_ListQueuesResponse());

@@ -381,9 +381,9 @@ struct ClusterStatusResponse {
 struct OkResponse {};
 // For the balancer that moves a queue. No client gets it.
 struct QueueImageResponse {
-    Buffer image;              // queue/transfer/queue_image.h
-    bool unused = false;       // see QueueImageParts
-    MessageSeq precopy_end{};  // likewise
+    Buffer image;                   // queue/transfer/queue_image.h
+    bool unused = false;            // see QueueImageParts
+    MessageSeq precopy_end{};       // likewise
     metadata::PartTotals totals{};  // likewise
 };
 // Comes with the error parts_changed.

@@ -194,7 +194,8 @@ std::vector<ErrorCode> read_codes(Reader& reader, const flatbuffers::Vector<uint
 
 QueueImageResponse read(Reader& reader, const fb::QueueImageResponse& from, Pieces& contents) {
     reader.require(contents.can_take(from.image_bytes()), "the image is too short");
-    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end()), read_totals(reader, from.totals())};
+    return {reader.ok() ? contents.take(from.image_bytes()) : Buffer(), from.unused(), MessageSeq(from.precopy_end()),
+            read_totals(reader, from.totals())};
 }
 
 CutResponse read(Reader& reader, const fb::CutResponse& from, Pieces& contents) {

@@ -105,12 +105,17 @@ void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTr
     } else if (kind == fb::CommandKind::start_redrive) {
         queue::Choice choice{reader.text(row.chosen_source())};
         if (row.chosen_error() != nullptr) choice.error = reader.text(row.chosen_error());
-        operation = queue::StartRedrive{reader.text(row.name()), row.per_second(), std::move(choice), read_shares(reader, row.shares())};
+        operation = queue::StartRedrive{reader.text(row.name()), row.per_second(), std::move(choice),
+                                        read_shares(reader, row.shares())};
     } else if (kind == fb::CommandKind::take_share) {
-        operation = queue::TakeShare{row.redrive(), reader.text(row.name()), row.per_second(), MessageSeq(row.through()), UserId(row.starter()), row.fails()};
+        operation = queue::TakeShare{row.redrive(),         reader.text(row.name()),
+                                     row.per_second(),      MessageSeq(row.through()),
+                                     UserId(row.starter()), row.fails()};
     } else if (kind == fb::CommandKind::note_share) {
-        operation = queue::NoteShare{row.redrive(), QueueId(row.source()),
-            reader.in_range(row.step(), queue::RedriveState::failed, "a redrive's state is out of range"), row.moved(), error_code_from(row.obstacle())};
+        operation = queue::NoteShare{
+            row.redrive(), QueueId(row.source()),
+            reader.in_range(row.step(), queue::RedriveState::failed, "a redrive's state is out of range"), row.moved(),
+            error_code_from(row.obstacle())};
     } else if (kind == fb::CommandKind::hold_cut) {
         operation = queue::HoldCut{
             {row.begun_ms()}, reader.in_range(row.step(), queue::HoldCut::Step::end, "a step of a cut is unknown")};

@@ -51,7 +51,8 @@ Result<void> check_error(std::string_view error) {
                 "an error text must be one line of at most 256 bytes of UTF-8, without control characters");
 }
 Result<void> check(const wire::StartRedriveRequest& request) {
-    if (request.redrive.shares.size() >= limits::parts_max) return fail(ErrorCode::invalid_argument, "too many partitions");
+    if (request.redrive.shares.size() >= limits::parts_max)
+        return fail(ErrorCode::invalid_argument, "too many partitions");
     const queue::Choice& choice = request.redrive.choice;
     if (Result<void> error = check_error(choice.error.value_or("")); !error) return error;
     if (Result<void> name = metadata::validate_queue_name(choice.source); !name && !choice.source.empty()) return name;

@@ -91,7 +91,7 @@ void GroupCall::new_round() {
 
 void GroupCall::ask_next(Instant now) {
     if (context_.leaders.has_ended(options_.group)) return answer_for_ended_group(now);
-    const bool may_go_elsewhere = 
+    const bool may_go_elsewhere =
         options_.leader_patience > Duration::zero() && (!policy_.ambiguous() || options_.leaves_in_doubt);
     NodeId node = std::exchange(hint_, NodeId{});
     if (!node || !context_.upstreams.connected(node)) {

@@ -159,7 +159,8 @@ void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
     if (has_dead_letters && (redrive_was_last || !is_due)) return begin_dead_letters();
     if (is_due) return work_.share.partition ? hand_over_share() : begin_redrive();
     if (hurried_ && !is_held(false)) return ask_for_work();
-    const bool blocks_share = work_.share.partition && context_.env.tuning.couriers_max == 1;  // which needs a courier too
+    const bool blocks_share =
+        work_.share.partition && context_.env.tuning.couriers_max == 1;  // which needs a courier too
     if (!has_redrive || !owner_.may_rest() || blocks_share) return end();
     owner_.on_delivered(source_.record.id);
     const Duration pause = Duration::milliseconds(std::min<int64_t>(work_.redrive_due.ms - now.ms, 1000));

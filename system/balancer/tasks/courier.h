@@ -80,7 +80,7 @@ private:
     bool looked_again_ = false;        // for the contents of the present batch
     bool batch_is_too_old_ = false;
     bool hurried_ = false;
-    bool share_goes_on_ = false;  // it has just been looked at
+    bool share_goes_on_ = false;           // it has just been looked at
     ErrorCode given_up_ = ErrorCode::ok;   // why the present batch is offered without its messages
     std::array<Instant, 2> held_until_{};  // after an obstacle: the dead letters, and the redrive
     size_t corrections_ = 0;               // since the last batch

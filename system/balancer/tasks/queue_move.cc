@@ -149,8 +149,8 @@ void QueueMove::sealed(const Error& error, const Answer& answer) {
         return stay(record_.group, Error(ErrorCode::protocol_error, "its response is not a queue image"));
     }
     if (record_.is_ending()) {
-        return change(
-            metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages), closed->totals});
+        return change(metadata::DecideMove{record_.id, record_.move, closed->unused || PLANTED(part_ends_with_messages),
+                                           closed->totals});
     }
     step_.image = std::move(closed->image);
     step_.precopy_end = closed->precopy_end;

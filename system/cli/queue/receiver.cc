@@ -156,7 +156,7 @@ Result<size_t> Receiver::receive_some(uint32_t count_max) {
     if (receive.wait_ms < 0 && options_.follow) receive.wait_ms = follow_wait_ms;
     // Once some messages came, do not wait for more.
     if (received_ > 0 && !options_.follow) receive.wait_ms = 0;
-    Result<wire::Response> response = 
+    Result<wire::Response> response =
         session_.ask(on_queue(options_.queue, receive), {.skips_partitions = options_.follow});
     if (!response && response.error().code == ErrorCode::cancelled && session_.interrupted()) return 0;
     if (!response) return fail(std::move(response.error()));

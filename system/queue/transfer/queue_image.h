@@ -16,10 +16,10 @@
 namespace quern::queue {
 
 struct QueueImageParts {
-    Buffer head;                  // all that stands before the contents
-    std::vector<BodyRef> bodies;  // where the old group has the contents
-    bool unused = false;          // the queue is empty, and no request that was applied to it can be retried
-    MessageSeq precopy_end{};     // a pre-copy has all live messages before this one; 0: it is an image
+    Buffer head;                     // all that stands before the contents
+    std::vector<BodyRef> bodies;     // where the old group has the contents
+    bool unused = false;             // the queue is empty, and no request that was applied to it can be retried
+    MessageSeq precopy_end{};        // a pre-copy has all live messages before this one; 0: it is an image
     std::vector<uint64_t> totals{};  // of a queue that is unused; see counter_table.h
 };
 

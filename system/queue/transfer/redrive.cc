@@ -116,7 +116,8 @@ Reply QueueState::take_share(ApplyContext& ctx, const TakeShare& command) {
     QueueExtras& own = extras();
     if (own.redrives.empty() || own.redrives.back().id < command.redrive) {
         if (own.active_redrive() != nullptr) return {Error(ErrorCode::already_exists)};
-        begin_redrive(ctx, {.id = command.redrive, .destination = command.destination, .per_second = command.per_second},
+        begin_redrive(ctx,
+                      {.id = command.redrive, .destination = command.destination, .per_second = command.per_second},
                       std::min(command.end, data_->next_seq()), command.starter);
     }
     if (command.cancels) cancel_redrive({command.redrive});
@@ -169,7 +170,8 @@ Reply QueueState::cancel_redrive(const CancelRedrive& command) {
 
 void QueueState::end_redrive_if_done(ClusterTime now) {
     const Redrive* redrive = data_->extras->active_redrive();
-    if (redrive == nullptr || data_->extras->current_share() != nullptr || first_left(*data_, now) != no_message) return;
+    if (redrive == nullptr || data_->extras->current_share() != nullptr || first_left(*data_, now) != no_message)
+        return;
     QueueExtras& own = extras();
     own.redrives.back().obstacle = ErrorCode::ok;
     if (own.shares.empty()) {

@@ -88,7 +88,8 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
                            std::holds_alternative<queue::EndTransfer>(command.operation) ||
                            std::holds_alternative<queue::NoteShare>(command.operation);
     const bool takes_share = std::holds_alternative<queue::TakeShare>(command.operation);
-    if (admit == nullptr && !of_source && !takes_share) return Error(ErrorCode::protocol_error, "that is no step of a transfer");
+    if (admit == nullptr && !of_source && !takes_share)
+        return Error(ErrorCode::protocol_error, "that is no step of a transfer");
     if (!state_.has_queue(header.queue)) {
         return Error(state_.closed_by(header.queue) > header.home ? ErrorCode::queue_moving
                                                                   : ErrorCode::needs_attributes);
