@@ -47,6 +47,13 @@ std::vector<Record> copies_of(const std::vector<const Record*>& records) {
     return copies;
 }
 
+// A backup holds no totals: a restored queue counts from zero.
+std::vector<metadata::QueueRecord> queues_of(const metadata::Catalogue& catalogue) {
+    std::vector<metadata::QueueRecord> queues = copies_of(catalogue.queues_after({}, SIZE_MAX));
+    for (metadata::QueueRecord& queue : queues) queue.removed_totals = {};
+    return queues;
+}
+
 Failure differs(queue::MessageId id, const std::string& how) {
     return fail(ErrorCode::corrupt, fmt::format("message {} of queue {} {}", id.seq.value, id.queue.value, how));
 }
@@ -100,7 +107,7 @@ void BackupPoints::on_catalogue(const metadata::Catalogue& catalogue) {
         point.is_final |= catalogue.index() == point.index.next();
     } else if (catalogue.index() > point.index) {
         point.index = catalogue.index();
-        point.queues = copies_of(catalogue.queues_after({}, SIZE_MAX));
+        point.queues = queues_of(catalogue);
         point.users = copies_of(catalogue.list_users("", SIZE_MAX));
     }
 }
@@ -119,11 +126,7 @@ Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_fr
 }
 
 Result<void> BackupPoints::check_present(const backup::Contents& contents, const metadata::Catalogue& catalogue) {
-    Point present{catalogue.index(),
-                  true,
-                  copies_of(catalogue.queues_after({}, SIZE_MAX)),
-                  copies_of(catalogue.list_users("", SIZE_MAX)),
-                  {}};
+    Point present{catalogue.index(), true, queues_of(catalogue), copies_of(catalogue.list_users("", SIZE_MAX)), {}};
     for (const GroupId group : bed_.cluster().groups()) {
         const GroupJudge* model = bed_.auditor().judge(group);
         present.groups[group] = model == nullptr ? Group{} : Group{{}, model->time(), model->stored_queues()};
@@ -133,7 +136,7 @@ Result<void> BackupPoints::check_present(const backup::Contents& contents, const
 
 Result<void> BackupPoints::compare(const backup::Contents& contents, Point& point, bool fault_free) {
     const ClusterTime cut = contents.manifest().cut;
-    const auto queues = copies_of(contents.catalogue().queues_after({}, SIZE_MAX));
+    const auto queues = queues_of(contents.catalogue());
     if (point.is_final &&
         (queues != point.queues || copies_of(contents.catalogue().list_users("", SIZE_MAX)) != point.users))
         return fail(ErrorCode::corrupt, "its queues or users are not those of the backup point");

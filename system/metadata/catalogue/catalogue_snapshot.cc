@@ -217,8 +217,10 @@ ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_by
 
 FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     const uint16_t format = format_version_of(*this);
-    FrozenCatalogue::Head head{head_of(*this, format, chunk_bytes), std::nullopt, settings.queue_settings()};
-    if (format == extended_catalogue_format_version)
+    FrozenCatalogue::Head head{head_of(*this, format, chunk_bytes), {}, {}, settings.queue_settings()};
+    const uint16_t previous = format_without_totals(*this);
+    if (previous != format) head.without_totals = head_of(*this, previous, chunk_bytes);
+    if (previous == extended_catalogue_format_version)
         head.without_extensions = head_of(*this, format_without_extensions(settings), chunk_bytes);
     return {std::move(head), users.freeze(), queues.freeze(), sessions.image()};
 }

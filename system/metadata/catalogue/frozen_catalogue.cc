@@ -28,6 +28,14 @@ Failure backup_would_lack(std::string_view what) {
 FrozenCatalogue::FrozenCatalogue(Head head, Users users, Queues queues, SessionImage sessions)
     : head_(std::move(head)), users_(std::move(users)), queues_(std::move(queues)), sessions_(std::move(sessions)) {}
 
+void FrozenCatalogue::leave_out_totals() {
+    QUERN_ASSERT(part_ == Part::head);
+    if (!head_.without_totals) return;
+    head_.writer = *std::exchange(head_.without_totals, std::nullopt);
+    has_totals_ = false;
+    sessions_ = {};
+}
+
 Result<void> FrozenCatalogue::leave_out_extensions() {
     QUERN_ASSERT(part_ == Part::head);
     if (head_.settings != QueueSettings{})
@@ -40,6 +48,7 @@ Result<void> FrozenCatalogue::leave_out_extensions() {
             fmt::format("the policy conditions, encryption attributes, late_deletes or min_partitions of queue {}",
                         extended->whole_name()));
     }
+    leave_out_totals();
     if (head_.without_extensions) head_.writer = *std::exchange(head_.without_extensions, std::nullopt);
     has_extensions_ = false;
     sessions_ = {};
@@ -74,7 +83,10 @@ void FrozenCatalogue::write_next() {
         part_ = Part::queues;
     } else if (part_ == Part::queues && queues_.left() > 0) {
         queues_.take([&](const QueueRecord& queue) {
-            has_extensions_ ? write_record(writer, queue) : write_record(writer, without_extensions(queue));
+            if (has_totals_ && has_extensions_) return write_record(writer, queue);
+            QueueRecord older = has_extensions_ ? queue : without_extensions(queue);
+            older.removed_totals = {};
+            write_record(writer, older);
         });
     } else if (part_ == Part::queues) {
         write_session_head(writer, sessions_);

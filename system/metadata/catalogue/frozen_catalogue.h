@@ -18,11 +18,16 @@ public:
     // All that stands before the users.
     struct Head {
         ByteWriter writer;
-        std::optional<ByteWriter> without_extensions;  // the same in the previous format, if `writer` has extensions
+        // The same in earlier formats, if `writer` has what they lack.
+        std::optional<ByteWriter> without_totals;
+        std::optional<ByteWriter> without_extensions;
         QueueSettings settings;
     };
 
     FrozenCatalogue(Head head, Users users, Queues queues, SessionImage sessions);
+    // Leaves out the totals of removed partitions and the replies that may hold them. No restore uses either, and
+    // programs from before evidence_level cannot read them. Call it before the first chunk.
+    void leave_out_totals();
     // Makes the chunks readable for a backup by a program from before lossless_level. They then lack the remembered
     // replies, which no restore uses. Fails with protocol_version, and changes nothing, if they would lack anything
     // else. Call it before the first chunk.
@@ -38,6 +43,7 @@ private:
     void write_next();
 
     Head head_;
+    bool has_totals_ = true;
     bool has_extensions_ = true;
     Users users_;
     Queues queues_;

@@ -18,6 +18,7 @@ public:
         if (!upkeep.has_cut(time) || catalogue.time() > upkeep.cut || time <= upkeep.cut) return;
         at_ = upkeep.cut;
         frozen_ = catalogue.freeze(piece_bytes);
+        frozen_->leave_out_totals();
     }
 
     // Pieces are made in order, and only the last one is kept. A new leader may skip a few. `reader_level` is the

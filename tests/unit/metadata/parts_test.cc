@@ -105,6 +105,13 @@ TEST_F(QueueParts, keep_their_totals_and_their_version_only_from_level_8) {
         ASSERT_EQ(code(DecideMove{part(1).id, part(1).move, true, {1, 0, 7}}), ok);
     }
     EXPECT_EQ(*queue().removed_totals, (PartTotals{2, 0, 14}));
+
+    FrozenCatalogue for_backup = state.freeze(100);
+    for_backup.leave_out_totals();
+    CatalogueState restored;
+    ASSERT_TRUE(restored.restore(for_backup.chunks()));
+    EXPECT_FALSE(restored.uses_totals) << "release 0.2.0 could not read it";
+    EXPECT_EQ(restored.find_queue(id)->parts, queue().parts);
 }
 
 TEST_F(QueueParts, a_deleted_queue_is_forgotten_after_its_parts) {
