@@ -29,6 +29,7 @@ void record_received(RunState& run, Call& call, const std::vector<ResponseEntry>
         Lease* lease = run.ledger.add_received(request.queue, entry.message_id, entry.receipt);
         QUERN_ASSERT(lease != nullptr);
         const consumer::MessageName& name = lease->message->name;
+        run.end_skip(*lease->message);
         call.leases.push_back(lease);
         call.event->entries.push_back({name, lease->delivery});
         if (!is_repeated) lease->ends = run.simulated_now() + Duration::milliseconds(visibility_ms);

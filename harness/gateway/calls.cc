@@ -64,6 +64,7 @@ void note_poll(RunState& run, Call& call) {
 // A lease is settled by the attempt to delete it: the work is done, whatever happens to the request.
 void note_work(RunState& run, Call& call) {
     Worker& worker = *call.worker;
+    const Instant silent_since = worker.active;
     run.last_activity = worker.active = run.now();
     worker.polls_while_working |= run.has_poll(worker);
     if (!call.request) return;  // the message of a point is only a guess
@@ -72,7 +73,12 @@ void note_work(RunState& run, Call& call) {
         if (lease == nullptr) continue;
         const bool releases =
             call.event->kind == consumer::EventKind::change_visibility && call.request->entries[i].visibility_s == 0;
+        if (!releases && std::ranges::count(worker.leases, lease) > 0) {
+            const Duration silence = run.now() - (lease->abandoned ? lease->handed_over : silent_since);
+            run.observed.work = std::max(run.observed.work, silence);
+        }
         if (lease->overtaken && !releases && run.control != nullptr) {
+            run.observed.work_outlasted = true;
             run.conclude(consumer::Status::inconclusive,
                          fmt::format("worker {} was still working on {} after --work-limit, when time had been "
                                      "skipped; raise the limit",
@@ -89,8 +95,9 @@ void note_send(RunState& run, const Call& call) {
     const std::string& queue = call.request->queue;
     if (call.worker == nullptr && run.phase == RunState::Phase::produce) run.input_queues.insert(queue);
     if (call.worker != nullptr && run.phase == RunState::Phase::stopped && run.must_drain(queue)) {
+        run.observed.sent_after_stop = true;
         run.conclude(consumer::Status::inconclusive,
-                     fmt::format("worker {} sent to {} after the queues had been drained; raise --work-limit",
+                     fmt::format("worker {} sent to {} after the queues had been drained; raise --settle-limit",
                                  call.worker->number, queue));
     }
 }
@@ -120,7 +127,7 @@ void hand_over_leases(RunState& run, const Call& call) {
             return old == lease || (old->message == lease->message && old->abandoned);
         });
         lease->handed_over = run.now();
-        if (lease->delivery == 1 && (!run.wait_ends || run.is_waiting())) run.restart_wait();
+        if (lease->delivery == 1 && (run.batches == 1 || run.is_waiting())) run.restart_wait();
         worker.leases.push_back(lease);
         worker.last_lease = lease;
     }

@@ -76,6 +76,9 @@ void begin_hold(RunState& run, Call& call, const consumer::Match& match) {
         ++lease->holds;
         hold.leases_end = std::max(hold.leases_end, lease->ends + lease_margin);
     }
+    hold.deadline = run.now() + hold_time_max;
+    if (run.is_waiting() && !run.patience.skips_pauses)
+        hold.deadline = hold.deadline + std::min(hold.leases_end - run.simulated_now(), run.patience.real_wait);
     const std::string name = hold.message->name.to_string();
     record_fault(run, call,
                  match.action.kind == ActionKind::expire
@@ -138,7 +141,7 @@ bool has_work_for_others(const RunState& run) {
 
 // This also ends an overlap whose message is not delivered again, or whose second worker never reaches the point.
 bool is_hold_over(const RunState& run, const Hold& hold) {
-    if (run.now() - hold.began >= hold_time_max) return true;
+    if (run.now() >= hold.deadline) return true;
     return (hold.redelivered || run.simulated_now() >= hold.leases_end) && !has_work_for_others(run);
 }
 
@@ -227,6 +230,7 @@ void end_hold(RunState& run, Call& call) {
     const Hold hold = std::move(*call.hold);
     const bool had_effect = is_overlap(call) ? hold.redelivered : run.simulated_now() >= hold.leases_end;
     call.hold.reset();
+    run.end_skip(*hold.message);
     if (!had_effect) run.matcher.retract(hold.match.rule);
     for (Lease* lease : hold.leases) --lease->holds;
     call.worker->active = run.now();

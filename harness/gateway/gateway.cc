@@ -209,9 +209,7 @@ Result<void> Gateway::send_input() {
     return {};
 }
 
-void Gateway::wait_in_real_time(Duration length) { impl_->run->real_wait = length; }
-
-Duration Gateway::settle_limit() const { return impl_->run->settle_limit(); }
+void Gateway::set_patience(const Patience& patience) { impl_->run->patience = patience; }
 
 Identity Gateway::command_identity() const { return impl_->identity(command_key); }
 
@@ -225,6 +223,7 @@ void Gateway::start_workers() {
     run.phase = RunState::Phase::work;
     run.work_began = run.simulated_now();
     run.last_progress = run.last_activity = run.now();
+    run.restart_wait();
     for (Worker& worker : run.workers) worker.started = run.now();
 }
 
@@ -276,17 +275,19 @@ consumer::RunResult Gateway::result() {
     return result;
 }
 
-std::map<consumer::MessageName, Duration> Gateway::unfinished_messages() const {
-    std::map<consumer::MessageName, Duration> unfinished;
-    if (impl_->run->stopped_polling) return unfinished;
-    for (const auto& [receipt, lease] : impl_->run->ledger.leases()) {
+Observations Gateway::observations() const {
+    const RunState& run = *impl_->run;
+    Observations seen = run.observed;
+    for (const auto& [receipt, lease] : run.ledger.leases()) {
         const TrackedMessage& message = *lease.message;
         const bool is_finished = message.deleted_delivery == message.deliveries && message.queue == message.name.queue;
         if (is_finished || lease.length == Duration::zero()) continue;
-        Duration& longest = unfinished[message.name];
-        longest = std::max(longest, lease.length);
+        seen.unfinished.insert(message.name);
+        // The way to the dead-letter queue ends without a delivery.
+        Duration& longest = seen.skips[message.name];
+        longest = std::max(longest, std::min(lease.length, run.skipped));
     }
-    return unfinished;
+    return seen;
 }
 
 }  // namespace quern::harness::gateway

@@ -9,8 +9,10 @@
 // step, and time is skipped only on request (docs/clients/testing-consumers.md).
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,9 @@
 #include "system/io/env.h"
 
 namespace quern::harness::gateway {
+
+// RunResult::check of a run whose workers have stopped making progress.
+constexpr std::string_view stuck_check = "stuck message";
 
 // Workers count from 1. No function may call back into the gateway, except for worker_identity().
 class WorkerControl {
@@ -38,6 +43,33 @@ struct GatewayOptions {
     Duration start_limit = Duration::seconds(30);
     // The real time without progress after which a message counts as stuck. It is raised to five work limits.
     Duration settle_limit = Duration::seconds(15);
+};
+
+inline Duration raised_settle_limit(Duration settle_limit, Duration work_limit) {
+    return std::max(settle_limit, work_limit * 5);
+}
+
+// Turns off the shortcuts that make a run fast.
+struct Patience {
+    // No time is skipped for so long after each fault and after the first deliveries, and no message counts as stuck.
+    Duration real_wait{};
+    bool skips_pauses = false;  // except while a worker is paused
+    // The workers keep running for so long after the queues are drained and after the last fault.
+    Duration linger{};
+    bool allows_backoff = false;  // a worker may go without polling for three settle limits
+};
+
+// What a run has shown about the workers' speed, and which shortcuts it has taken.
+struct Observations {
+    Duration work{};               // the longest that a worker was silent about a message that it then went on with
+    bool work_outlasted = false;   // the run is inconclusive, because time was skipped during such a silence
+    bool still_silent = false;     // the run is inconclusive, because such a silence did not end
+    bool sent_after_stop = false;  // the run is inconclusive, because a worker had more to send
+    bool stopped_polling = false;  // this is why the run has failed
+    // The longest stretch of time that was skipped for each message.
+    std::map<consumer::MessageName, Duration> skips{};
+    // These were dead-lettered or not deleted, after a lease that was not released.
+    std::set<consumer::MessageName> unfinished{};
 };
 
 // What a process needs to call the gateway. Any secret key will do.
@@ -64,10 +96,7 @@ public:
     Result<void> begin_run(const consumer::Scenario& scenario);
     // The rest needs a run.
     Result<void> send_input();
-    // Lets leases pass in real time for so long after each fault and after the first deliveries. No message counts as
-    // stuck meanwhile.
-    void wait_in_real_time(Duration length);
-    Duration settle_limit() const;  // as raised for this run
+    void set_patience(const Patience& patience);
 
     // For the setup, produce and check commands, whose calls no rule applies to.
     Identity command_identity() const;
@@ -90,9 +119,7 @@ public:
     // Everything but the programs' output. If the status is not `passed`, it overrides the result of the check. It is
     // final once the workers have exited, except for Quern's own invariants.
     consumer::RunResult result();
-    // The messages that skipped time may have kept the workers from finishing, each with its longest lease: they were
-    // dead-lettered or not deleted, after a lease that was not released. Empty if the workers stopped polling.
-    std::map<consumer::MessageName, Duration> unfinished_messages() const;
+    Observations observations() const;
 
 private:
     class Impl;

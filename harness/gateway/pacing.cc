@@ -159,15 +159,15 @@ bool skip_time(RunState& run) {
     if (run.forwarder.is_idle() && is_delivery_imminent(run)) return false;
     const Duration wanted = skip_target(run) - run.simulated_now();
     if (wanted <= Duration::zero()) return false;
+    if (run.is_waiting() && !(run.patience.skips_pauses && run.simulated_now() < awaited_time(run))) return false;
     for (Worker& worker : run.workers) {
         // A lease that expires while its holder backs off is a consequence of the fault, not of the work limit.
         if (worker.last_call_failed) continue;
         for (Lease* lease : worker.leases) lease->overtaken |= lease->abandoned;
     }
-    // Even a run that waits in real time skips for paused workers and for calls to the cluster.
-    if (run.is_waiting() && run.queues && run.forwarder.is_idle() && run.simulated_now() >= awaited_time(run))
-        return false;
+    const sim::SimTime before = run.simulated_now();
     run.forwarder.run_for(std::min(wanted, skip_step));
+    run.skipped = run.skipped + (run.simulated_now() - before);
     return true;
 }
 

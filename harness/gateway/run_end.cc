@@ -54,18 +54,23 @@ bool may_be_polled_later(const RunState& run, const QueueState& queue) {
            std::ranges::count(*run.queues, queue.name, &QueueState::dead_letter_queue) == 0;
 }
 
-// A worker that has not polled since its last call may still be working, unless that call failed and ended its loop.
+bool has_fault_fired(const RunState& run) { return std::ranges::count(run.matcher.fired(), true) > 0; }
+
+// A worker that has not polled since its last call may still be working, or backing off.
 bool is_idle(const RunState& run, const Worker& worker) {
     if (run.is_busy(worker)) return false;
     const Duration silence = run.now() - worker.active;
-    if (worker.owes_poll && !worker.last_call_failed) return silence >= run.settle_limit();
+    if (worker.owes_poll) return silence >= run.silence_limit();
     return !worker.polls_while_working || silence >= run.scenario.work_limit / 8;
 }
 
 bool is_drained_and_idle(RunState& run) {
     if (!run.anybody_polled || run.messages_left > 0) return false;
     // A worker may still be working on a message that has been dead-lettered.
-    const auto holds_message = [](const Worker& worker) { return !worker.leases.empty(); };
+    const auto holds_message = [](const Worker& worker) {
+        return std::ranges::any_of(worker.leases,
+                                   [](const Lease* lease) { return lease->message->deleted_delivery == 0; });
+    };
     if (run.is_waiting() && std::ranges::any_of(run.workers, holds_message)) return false;
     if (std::ranges::any_of(run.calls, [](const auto& entry) { return entry.second.stage != Call::Stage::waiting; })) {
         return false;
@@ -77,6 +82,21 @@ bool is_drained_and_idle(RunState& run) {
     }
     run.experience.has_looked_for_queues = run.now() - run.last_activity >= run.scenario.work_limit;
     return run.experience.has_looked_for_queues;
+}
+
+// The other workers drain the queues for one whose poll loop has ended. A first suspicion can come early, because a
+// failure is confirmed by a run that allows for backoff.
+void judge_poll_loops(RunState& run) {
+    if (!run.queues || run.messages_left > 0 || !has_fault_fired(run)) return;
+    const Duration limit = run.patience.allows_backoff ? run.silence_limit() : run.settle_limit() / 3;
+    for (const Worker& worker : run.workers) {
+        if (!worker.owes_poll || !worker.last_call_failed || run.now() - worker.active < limit) continue;
+        if (run.is_busy(worker) || worker.state != Worker::State::running) continue;
+        run.observed.stopped_polling = true;
+        return run.conclude(
+            Status::failed,
+            fmt::format("worker {} still runs, but has not polled again after a failed call", worker.number));
+    }
 }
 
 std::string first_message_in(RunState& run, const QueueState& queue) {
@@ -106,7 +126,7 @@ bool was_polled_lately(const RunState& run, const std::string& queue) {
                                worker.start != Worker::Start::after_failed_start &&
                                run.now() - worker.started < run.options.start_limit;
         const auto polled = worker.polled.find(queue);
-        return may_start || (polled != worker.polled.end() && run.now() - polled->second < run.settle_limit());
+        return may_start || (polled != worker.polled.end() && run.now() - polled->second < run.silence_limit());
     });
 }
 
@@ -116,24 +136,24 @@ void judge_unpolled_queue(RunState& run, const QueueState& queue) {
     }
     for (const Worker& worker : run.workers) {
         if (worker.leases.empty() || !worker.owes_poll || worker.last_call_failed) continue;
+        run.observed.still_silent = true;
         return run.conclude(Status::inconclusive,
                             fmt::format("worker {} has been silent for {} while holding {}; if it is slow and not "
                                         "stuck, raise --work-limit",
-                                        worker.number, duration_words(run.settle_limit()),
+                                        worker.number, duration_words(run.silence_limit()),
                                         worker.leases.back()->message->name.to_string()));
     }
-    run.stopped_polling |= !run.finished;
-    const bool after_fault = std::ranges::count(run.matcher.fired(), true) > 0;
+    run.observed.stopped_polling |= !run.finished;
     run.conclude(
-        after_fault ? Status::failed : Status::inconclusive,
+        has_fault_fired(run) ? Status::failed : Status::inconclusive,
         fmt::format("{} was neither deleted nor dead-lettered: no worker has polled {} for {} (--settle-limit)",
-                    first_message_in(run, queue), queue.name, duration_words(run.settle_limit())));
+                    first_message_in(run, queue), queue.name, duration_words(run.silence_limit())));
 }
 
 void judge_standstill(RunState& run) {
     if (run.queues && !run.is_waiting()) judge_deliveries(run);
-    if (run.queues) {
-        const bool is_quiet = !run.anybody_busy() && run.now() - run.last_activity >= run.settle_limit();
+    if (run.queues && run.calls_in(Call::Stage::held).empty()) {
+        const bool is_quiet = !run.anybody_busy() && run.now() - run.last_activity >= run.silence_limit();
         for (const QueueState& queue : *run.queues) {
             if (!queue.receivable || !run.must_drain(queue.name) || was_polled_lately(run, queue.name)) continue;
             // Workers that keep failing to poll a misspelt queue never become quiet.
@@ -177,8 +197,13 @@ void judge_progress(RunState& run) {
             fmt::format("no worker polled within {}; a worker must use the endpoint in AWS_ENDPOINT_URL",
                         duration_words(run.options.start_limit)));
     }
+    judge_poll_loops(run);
+    if (run.finished) return;
+    if (run.messages_left > 0) run.drained_since.reset();
     if (run.queues && is_drained_and_idle(run)) {
-        run.finished = true;
+        const Instant drained = run.drained_since.value_or(run.now());
+        run.drained_since = drained;
+        run.finished = run.now() - drained >= run.patience.linger;
     } else if (run.ledger.message_count() > run.scenario.messages.size() + sent_messages_max) {
         run.conclude(
             Status::inconclusive,

@@ -86,11 +86,17 @@ void RunState::record(const Worker* worker, consumer::EntryKind kind, std::strin
 }
 
 void RunState::restart_wait() {
-    if (real_wait > Duration::zero()) wait_ends = now() + real_wait;
+    if (patience.real_wait > Duration::zero()) wait_ends = now() + patience.real_wait;
+}
+
+void RunState::end_skip(const TrackedMessage& message) {
+    Duration& longest = observed.skips[message.name];
+    longest = std::max(longest, std::exchange(skipped, Duration::zero()));
 }
 
 void RunState::note_fault() {
     restart_wait();
+    drained_since.reset();
     last_progress = now();
     for (const auto& [name, message] : ledger.unsettled()) message->deliveries_at_fault = message->deliveries;
 }
@@ -99,7 +105,7 @@ void RunState::conclude(consumer::Status status, std::string reason, bool overri
     finished = true;
     if (result.status != consumer::Status::passed && !overrides) return;
     result.status = status;
-    result.check = status == consumer::Status::failed ? "stuck message" : "";
+    result.check = status == consumer::Status::failed ? stuck_check : "";
     result.reason = std::move(reason);
 }
 

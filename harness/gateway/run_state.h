@@ -55,6 +55,7 @@ struct Worker {
 struct Hold {
     consumer::Match match{};
     Instant began{};
+    Instant deadline{};
     sim::SimTime leases_end{};
     std::vector<Lease*> leases{};
     const TrackedMessage* message = nullptr;
@@ -125,7 +126,9 @@ struct RunState : RunContext {
 
     Instant now() const { return env.clock.now(); }
     sim::SimTime simulated_now() const { return cluster->world().now(); }
-    Duration settle_limit() const { return std::max(options.settle_limit, scenario.work_limit * 5); }
+    Duration settle_limit() const { return raised_settle_limit(options.settle_limit, scenario.work_limit); }
+    // How long a queue may go without a poll.
+    Duration silence_limit() const { return settle_limit() * (patience.allows_backoff ? 3 : 1); }
     // Null if there is no such queue, or no leader.
     const QueueState* find_queue(const std::string& name) const;
     bool must_drain(const std::string& queue) const;
@@ -143,9 +146,11 @@ struct RunState : RunContext {
 
     void record(const Worker* worker, consumer::EntryKind kind, std::string text,
                 std::vector<consumer::MessageName> messages = {});
-    // True while leases must pass in real time; see Gateway::wait_in_real_time().
+    // True while leases must pass in real time; see Patience.
     bool is_waiting() const { return wait_ends && now() < *wait_ends; }
     void restart_wait();
+    // Notes that the time that was skipped lately has passed for this message.
+    void end_skip(const TrackedMessage& message);
     // Restarts the limits after which a message counts as stuck.
     void note_fault();
     // The first verdict stays, unless `overrides`.
@@ -168,10 +173,12 @@ struct RunState : RunContext {
     uint64_t batches = 0;
     bool anybody_polled = false;
     bool finished = false;
-    bool stopped_polling = false;  // this is why the run has failed
 
-    Duration real_wait{};
+    Patience patience{};
     std::optional<Instant> wait_ends{};
+    std::optional<Instant> drained_since{};
+    Duration skipped{};  // since the last delivery or pause
+    Observations observed{};
 
     Instant followed = now();  // simulated time has followed real time up to here
     sim::SimTime work_began{};

@@ -30,7 +30,8 @@ constexpr const char* test_footer = R"(Example:
 Each run starts a fresh cluster, runs --setup, sends the input, runs --produce, starts the
 workers and injects faults. When the queues are drained and the workers are idle, it sends
 them SIGTERM, waits for them to exit, and runs --check. Workers that exit earlier are
-restarted. A CMD is run by sh in the current directory.
+restarted. A failure is confirmed by a run that skips no time and lets the workers run on.
+A CMD is run by sh in the current directory.
 
 All programs get these variables, and none of your own AWS_* settings or credential files:
   AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_SQS  the simulated SQS endpoint; pass it to an older SDK
@@ -115,6 +116,7 @@ std::string test_replay_command(const workers::RunLimits& limits, const std::str
     add("--command-limit", &workers::RunLimits::command);
     add("--stop-limit", &workers::RunLimits::stop);
     add("--settle-limit", &workers::RunLimits::settle);
+    if (!limits.confirms) arguments += " --no-confirm";
     return own_command(arguments);
 }
 
@@ -152,10 +154,22 @@ int test_consumer(const TestArguments& a) {
     const Result<std::unique_ptr<os::OsEnv>> env = os::OsEnv::open({});
     if (!env) return refuse_test(env.error());
     workers::ProgressPrinter printer((*env)->env().clock);
-    workers::ScenarioRunner runner(**env, a.limits, [&](std::string_view activity) {
-        printer.show_activity(activity);
-        if (printer.reader_gone()) runner.interrupt(SIGPIPE);
-    });
+    workers::RunLimits limits = a.limits;
+    limits.learns_work_limit = !a.work_limit;
+    workers::ScenarioRunner runner(
+        **env, limits,
+        [&](std::string_view activity) {
+            printer.show_activity(activity);
+            if (printer.reader_gone()) runner.interrupt(SIGPIPE);
+        },
+        [&printer](const std::string& line) {
+            printer.show({consumer::Progress::Kind::failure, line});
+        });
+    const Duration settle = gateway::raised_settle_limit(limits.settle, scenario->work_limit);
+    if (settle != limits.settle && limits.settle != workers::RunLimits().settle) {
+        std::fprintf(stderr, "--settle-limit is raised to %s, five times --work-limit.\n",
+                     typed_duration(settle.to_milliseconds()).c_str());
+    }
     if (const Result<void> listening = runner.listen(); !listening) return refuse_test(listening.error());
 
     consumer::ExploreOptions options = a.explore;
@@ -166,7 +180,7 @@ int test_consumer(const TestArguments& a) {
                                   ? consumer::explore(options, *scenario, run, show)
                                   : consumer::replay(options, *scenario, a.replay_file, run, show);
     printer.clear();
-    report.notes.insert(report.notes.end(), runner.notes().begin(), runner.notes().end());
+    for (const std::string& note : runner.notes()) report.notes.push_back(note);
     if (scenario->check.empty() && report.status == consumer::Status::passed)
         report.notes.emplace_back("Without --check, a pass shows only that the queues were drained.");
     const bool written = write_test_reports(a, report);
@@ -244,12 +258,16 @@ void add_test_program_options(CLI::App& command, TestArguments& a) {
         ->option_text("N");
     const Bounds bounds{10, 3'600'000};
     add_test_limit(command, "--work-limit", a.work_limit, bounds,
-                   "the longest that a worker works on a message without calling SQS, default 2s");
+                   "the longest that a worker works on a message without calling SQS; default: 2s, or more if the "
+                   "workers need it");
     add_test_limit(command, "--command-limit", a.limits.command, bounds,
                    "time for --setup, --produce, --check and a worker's start, default 30s each");
     add_test_limit(command, "--stop-limit", a.limits.stop, bounds, "time from SIGTERM to SIGKILL, default 10s");
     add_test_limit(command, "--settle-limit", a.limits.settle, bounds,
                    "real time without progress after which a message is stuck, default 15s");
+    command.add_flag_callback(
+        "--no-confirm", [&a] { a.limits.confirms = false; },
+        "report a failure without repeating it in real time; this may blame a correct worker");
 }
 
 void add_test_search_options(CLI::App& command, consumer::ExploreOptions& options) {

@@ -22,9 +22,6 @@ using consumer::Status;
 
 // How late a deadline may be noticed. Exits and the gateway's progress are noticed at once.
 constexpr Duration run_tick = Duration::milliseconds(20);
-// The longest lease that may pass in real time, in settle limits.
-constexpr int64_t real_lease_max = 4;
-constexpr Duration redelivery_margin = Duration::seconds(1);
 constexpr uint64_t flood_bytes_min = 1024 * 1024;
 
 // SIGHUP stays ignored under nohup.
@@ -46,12 +43,11 @@ std::string check_label(const std::string& command) {
 // Each step returns false if the run ends with it, and has then set `verdict_`.
 class ScenarioRunner::Run {
 public:
-    // For `real_wait`, see Gateway::wait_in_real_time().
-    Run(ScenarioRunner& runner, const consumer::Scenario& scenario, Duration real_wait = Duration::zero())
+    Run(ScenarioRunner& runner, const consumer::Scenario& scenario, const gateway::Patience& patience)
         : runner_(runner),
           gateway_(runner.gateway_),
           scenario_(scenario),
-          real_wait_(real_wait),
+          patience_(patience),
           environment_(gateway_.endpoint()),
           pool_(runner.env_, gateway_, environment_, {scenario.worker, scenario.workers, runner.limits_.stop}) {
         runner_.pool_ = &pool_;
@@ -60,8 +56,8 @@ public:
     Run(const Run&) = delete;
     Run& operator=(const Run&) = delete;
 
-    consumer::RunResult result() {
-        if (!prepare()) return verdict_;
+    Attempt attempt() {
+        if (!prepare()) return {verdict_};
         const bool ran = run_step("setup", scenario_.setup) && require(gateway_.send_input()) &&
                          run_step("produce", scenario_.produce) && run_workers();
         if (ran && gateway_.result().status == Status::passed) run_check();
@@ -76,7 +72,7 @@ public:
         for (uint32_t worker = 1; worker <= scenario_.workers; ++worker)
             add_output(fmt::format("worker {}", worker), pool_.output(worker), result);
         for (const Command& command : commands_) add_output(command.name, command.output, result);
-        return result;
+        return {std::move(result), gateway_.observations()};
     }
 
 private:
@@ -156,10 +152,9 @@ private:
     }
 
     bool run_workers() {
-        gateway_.wait_in_real_time(real_wait_);
+        gateway_.set_patience(patience_);
         gateway_.start_workers();
-        const char* running =
-            real_wait_ > Duration::zero() ? "confirming a failure in real time" : "workers are running";
+        const char* running = patience_.allows_backoff ? "confirming a failure in real time" : "workers are running";
         for (pool_.advance(); !gateway_.finished() && !pool_.problem(); pool_.advance()) {
             const char* activity = gateway_.anybody_polled() ? running : "waiting for a worker to poll";
             if (!tick(activity, [this] { return gateway_.finished() || pool_.has_exits(); })) return false;
@@ -217,7 +212,7 @@ private:
     ScenarioRunner& runner_;
     gateway::Gateway& gateway_;
     const consumer::Scenario& scenario_;
-    const Duration real_wait_;
+    const gateway::Patience patience_;
     RunDirectory directory_;  // outlives the processes
     Environment environment_;
     std::list<Command> commands_;
@@ -225,51 +220,25 @@ private:
     consumer::RunResult verdict_;
 };
 
-ScenarioRunner::ScenarioRunner(os::OsEnv& env, const RunLimits& limits, ActivityFunction activity)
+ScenarioRunner::ScenarioRunner(os::OsEnv& env, const RunLimits& limits, ActivityFunction activity,
+                               Confirmation::AnnounceFunction announce)
     : env_(env),
       limits_(limits),
       activity_(std::move(activity)),
       loop_env_(env.env()),
       gateway_(loop_env_, {.start_limit = limits.command, .settle_limit = limits.settle}, this),
-      signals_(env, interrupting_signals(), [this](int signal) { interrupt(signal); }) {}
+      signals_(env, interrupting_signals(), [this](int signal) { interrupt(signal); }),
+      confirmation_(
+          {limits.settle, limits.learns_work_limit, limits.confirms},
+          [this](const consumer::Scenario& scenario, const gateway::Patience& patience) {
+              return Run(*this, scenario, patience).attempt();
+          },
+          std::move(announce)) {}
 
-consumer::RunResult ScenarioRunner::run(const consumer::Scenario& scenario) {
-    consumer::RunResult result = Run(*this, scenario).result();
-    if (result.status == Status::passed && scenario.rules.empty()) {
-        for (const auto& [name, lease] : gateway_.unfinished_messages()) poison_messages_.insert(name);
-    }
-    // Once the consumer is known to be faulty, shrinking and reproducing need not wait.
-    if (result.status != Status::failed || has_confirmed_failure_) return result;
-    return confirm(scenario, std::move(result));
-}
-
-// Skipped time neither ages a worker's own locks nor advances its slow handlers, so it can use up the deliveries of a
-// message that a correct worker would finish. Only waiting tells such a worker from one that gives the message up.
-consumer::RunResult ScenarioRunner::confirm(const consumer::Scenario& scenario, consumer::RunResult failure) {
-    auto unfinished = gateway_.unfinished_messages();
-    std::erase_if(unfinished, [this](const auto& entry) { return poison_messages_.contains(entry.first); });
-    if (unfinished.empty()) return failure;
-    const auto [name, lease] =
-        *std::ranges::max_element(unfinished, {}, [](const auto& entry) { return entry.second; });
-    const Duration limit = gateway_.settle_limit() * real_lease_max;
-    if (lease > limit) {
-        failure.status = Status::inconclusive;
-        failure.check.clear();
-        failure.reason += fmt::format(
-            "; skipped time may be the cause, and the lease of {} ({}) is too long to wait for; shorten the visibility "
-            "timeout to {}, or raise --settle-limit",
-            name.to_string(), typed_duration(lease.to_milliseconds()), typed_duration(limit.to_milliseconds()));
-        return failure;
-    }
-    const Duration wait = std::max(lease + redelivery_margin, gateway_.settle_limit());
-    consumer::RunResult result = Run(*this, scenario, wait).result();
-    has_confirmed_failure_ = result.status == Status::failed;
-    if (result.status == Status::passed) {
-        notes_.insert(
-            "A run failed with skipped time, but passed when its leases ran out in real time. If the worker's own "
-            "locks expire, shorter ones make the test faster.");
-    }
-    return result;
+std::set<std::string> ScenarioRunner::notes() const {
+    std::set<std::string> all = confirmation_.notes();
+    all.insert(notes_.begin(), notes_.end());
+    return all;
 }
 
 void ScenarioRunner::interrupt(int signal) {

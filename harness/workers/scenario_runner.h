@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/gateway/gateway.h"
+#include "harness/workers/confirmation.h"
 #include "system/os/process/signals.h"
 
 namespace quern::harness::workers {
@@ -20,6 +20,8 @@ struct RunLimits {
     Duration command = Duration::seconds(30);  // for setup, produce, check, and a worker's first poll
     Duration stop = Duration::seconds(10);     // from SIGTERM to SIGKILL
     Duration settle = Duration::seconds(15);   // see GatewayOptions
+    bool learns_work_limit = true;
+    bool confirms = true;  // false: failures are reported as the fast runs found them
 };
 
 class WorkerPool;
@@ -30,22 +32,21 @@ public:
     using ActivityFunction = std::function<void(std::string_view)>;
 
     // While this object lives, SIGINT, SIGTERM and SIGHUP interrupt the runs instead of ending the process.
-    ScenarioRunner(os::OsEnv& env, const RunLimits& limits, ActivityFunction activity);
+    ScenarioRunner(os::OsEnv& env, const RunLimits& limits, ActivityFunction activity,
+                   Confirmation::AnnounceFunction announce);
 
     // Call this once, before the first run.
     Result<void> listen() { return gateway_.listen(); }
-    consumer::RunResult run(const consumer::Scenario& scenario);
+    consumer::RunResult run(const consumer::Scenario& scenario) { return confirmation_.run(scenario); }
 
     // Ends this run and all later ones, as that signal does.
     void interrupt(int signal);
     int interrupting_signal() const { return signal_; }  // 0: none
     // What the user should know about the programs, whatever the verdict.
-    const std::set<std::string>& notes() const { return notes_; }
+    std::set<std::string> notes() const;
 
 private:
     class Run;
-
-    consumer::RunResult confirm(const consumer::Scenario& scenario, consumer::RunResult failure);
 
     void kill(uint32_t worker) override;
     void terminate(uint32_t worker) override;
@@ -60,8 +61,7 @@ private:
     WorkerPool* pool_ = nullptr;  // of the current run
     std::set<std::string> notes_;
     int signal_ = 0;
-    std::set<consumer::MessageName> poison_messages_;  // unfinished in a run that passed without faults
-    bool has_confirmed_failure_ = false;
+    Confirmation confirmation_;
 };
 
 }  // namespace quern::harness::workers

@@ -1,0 +1,59 @@
+// Turns runs into verdicts that do not blame a correct worker.
+//
+// A fast run skips time, and stops the workers as soon as the queues are drained. Neither ages a worker's own locks or
+// lets its background threads finish, so a failure counts only if it recurs in a run without these shortcuts. What the
+// runs show about the workers' speed is kept for the later ones.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "harness/gateway/gateway.h"
+
+namespace quern::harness::workers {
+
+// One run of a scenario.
+struct Attempt {
+    consumer::RunResult result{};
+    gateway::Observations observed{};
+};
+
+struct ConfirmationOptions {
+    Duration settle_limit = Duration::seconds(15);
+    bool learns_work_limit = true;
+    bool confirms = true;
+};
+
+class Confirmation {
+public:
+    using AttemptFunction = std::function<Attempt(const consumer::Scenario&, const gateway::Patience&)>;
+    // Gets a line for the user before a long wait.
+    using AnnounceFunction = std::function<void(const std::string&)>;
+
+    Confirmation(const ConfirmationOptions& options, AttemptFunction attempt, AnnounceFunction announce);
+
+    consumer::RunResult run(const consumer::Scenario& scenario);
+    const std::set<std::string>& notes() const { return notes_; }
+
+private:
+    Attempt attempt(consumer::Scenario scenario, const gateway::Patience& patience);
+    Attempt run_fast(const consumer::Scenario& scenario);
+    bool learn_work_limit(const consumer::Scenario& scenario, const gateway::Observations& observed);
+    consumer::RunResult confirm(const consumer::Scenario& scenario, Attempt failure);
+    Attempt repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure, gateway::Patience patience);
+    Duration linger(uint32_t step) const;
+    bool linger_longer();
+    Duration real_wait_max(const consumer::Scenario& scenario) const;
+
+    const ConfirmationOptions options_;
+    const AttemptFunction attempt_;
+    const AnnounceFunction announce_;
+    Duration work_limit_{};  // as learnt
+    uint32_t linger_step_ = 0;
+    std::set<consumer::MessageName> poison_messages_;  // unfinished in a run that passed without faults
+    bool has_confirmed_failure_ = false;
+    std::set<std::string> notes_;
+};
+
+}  // namespace quern::harness::workers

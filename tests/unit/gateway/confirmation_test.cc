@@ -1,0 +1,92 @@
+// Tests when a failure counts, against models of workers that the shortcuts of a fast run would wrong.
+#include "harness/workers/confirmation.h"
+
+#include <gtest/gtest.h>
+
+namespace quern::harness::workers {
+namespace {
+
+using consumer::Status;
+using gateway::Patience;
+
+class Confirming : public testing::Test {
+protected:
+    static Attempt outcome(bool passes, Duration skipped = Duration::zero()) {
+        return {{.status = passes ? Status::passed : Status::failed, .reason = "lost", .fired = {true}},
+                {.skips = {{{"orders", 1}, skipped}}}};
+    }
+    consumer::RunResult run(const std::string& rules = "") {
+        return confirmation.run({.rules = consumer::parse_rules(rules).value()});
+    }
+
+    std::function<Attempt(const consumer::Scenario&, const Patience&)> worker;
+    std::vector<Patience> runs;
+    Confirmation confirmation{{},
+                              [this](const consumer::Scenario& scenario, const Patience& patience) {
+                                  runs.push_back(patience);
+                                  return worker(scenario, patience);
+                              },
+                              [](const std::string&) {}};
+    const std::string crash = "on delete before: kill";
+};
+
+TEST_F(Confirming, the_wait_that_an_outbox_needs_is_kept) {
+    worker = [](const auto&, const Patience& patience) { return outcome(patience.linger >= Duration::seconds(5)); };
+    EXPECT_EQ(run().status, Status::passed);
+    runs.clear();
+    EXPECT_EQ(run(crash).status, Status::passed);
+    ASSERT_EQ(runs.size(), 1U);
+    EXPECT_LT(runs[0].linger, Duration::seconds(6));
+}
+
+TEST_F(Confirming, a_lock_that_expires_with_the_lease_is_not_blamed) {
+    const Duration lease = Duration::seconds(30);
+    worker = [&](const auto&, const Patience& patience) { return outcome(patience.real_wait > lease, lease); };
+    EXPECT_EQ(run(crash).status, Status::passed);
+    EXPECT_EQ(confirmation.notes().size(), 1U);
+}
+
+TEST_F(Confirming, only_the_first_failure_waits) {
+    worker = [](const auto&, const auto&) { return outcome(false, Duration::seconds(30)); };
+    EXPECT_EQ(run(crash).status, Status::failed);
+    EXPECT_EQ(run(crash).status, Status::failed);
+    ASSERT_EQ(runs.size(), 3U);
+    EXPECT_GT(runs[1].linger, Duration::seconds(10));
+    EXPECT_EQ(runs[2].real_wait, Duration::zero());
+}
+
+TEST_F(Confirming, a_wait_that_is_too_long_is_inconclusive) {
+    worker = [](const auto&, const auto&) { return outcome(false, Duration::seconds(300)); };
+    const consumer::RunResult result = run(crash);
+    EXPECT_EQ(result.status, Status::inconclusive);
+    EXPECT_NE(result.reason.find("orders/1 returns (5m) is too long"), std::string::npos) << result.reason;
+}
+
+TEST_F(Confirming, a_race_gets_further_chances) {
+    worker = [this](const auto&, const auto&) { return outcome(runs.size() == 2); };
+    EXPECT_EQ(run("on receive after: overlap").status, Status::failed);
+}
+
+TEST_F(Confirming, a_long_backoff_is_not_a_dead_poll_loop) {
+    worker = [](const auto&, const Patience& patience) {
+        Attempt made = outcome(patience.allows_backoff, Duration::seconds(300));
+        made.observed.stopped_polling = !patience.allows_backoff;
+        return made;
+    };
+    EXPECT_EQ(run("on delete before: error").status, Status::passed);
+}
+
+TEST_F(Confirming, the_work_limit_is_learnt) {
+    worker = [](const consumer::Scenario& scenario, const auto&) {
+        const Duration work = Duration::seconds(4);
+        const bool outlasted = scenario.work_limit <= work;
+        return Attempt{{.status = outlasted ? Status::inconclusive : Status::passed},
+                       {.work = work, .work_outlasted = outlasted}};
+    };
+    EXPECT_EQ(run().status, Status::passed);
+    EXPECT_EQ(run(crash).status, Status::passed);
+    EXPECT_EQ(runs.size(), 3U);
+}
+
+}  // namespace
+}  // namespace quern::harness::workers
