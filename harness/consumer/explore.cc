@@ -20,6 +20,7 @@ namespace {
 
 constexpr Duration default_time_limit = Duration::seconds(60);
 constexpr Duration reruns_time_limit = Duration::seconds(30);
+constexpr size_t warnings_max = 20;
 constexpr size_t detailed_cases_max = 100;
 // Timing varies between runs of real workers, so a run that decides nothing gets more attempts.
 constexpr int undecided_attempts_max = 3;
@@ -126,6 +127,10 @@ private:
         if (result.status == Status::interrupted) return result;
         Case& ran = report_.cases.emplace_back(Case{name, scenario.rules, result, now() - began, replay_command(path)});
         ran.result.events = std::vector<Event>();
+        for (const std::string& warning : result.warnings) {
+            if (std::ranges::count(warnings_, warning) == 0 && warnings_.size() < warnings_max)
+                warnings_.push_back(warning);
+        }
         if (result.status == Status::passed && report_.cases.size() > detailed_cases_max)
             ran.result = RunResult{.fired = result.fired, .trace_hash = result.trace_hash};
         if (result.status != Status::setup_error) tell(Progress::Kind::finished, case_summary(ran));
@@ -209,8 +214,8 @@ private:
 
     void shrink(Counterexample& failure) {
         tell(Progress::Kind::failure,
-             fmt::format("Found a failure in {}: {}\n{}{}Shrinking it for up to {:.0f} s.", failure.scenario.name,
-                         failure.result.reason, short_timeline_text(failure),
+             fmt::format("Found a failure in {}: {}\n{}{}{}Shrinking it for up to {:.0f} s.", failure.scenario.name,
+                         failure.result.reason, failure.result.details, short_timeline_text(failure),
                          failure.file.empty() ? "" : "Saved as " + failure.file + ". ",
                          seconds(options_.shrink_limit.ns)));
         const Instant deadline = now() + options_.shrink_limit;
@@ -264,6 +269,7 @@ private:
         const auto has_fired = [](const Case& ran) { return std::ranges::count(ran.result.fired, true) > 0; };
         if (report_.status == Status::passed && std::ranges::none_of(report_.cases, has_fired))
             conclude(Status::inconclusive, "the check passed, but no fault fired");
+        if (!report_.failure) report_.notes.insert(report_.notes.begin(), warnings_.begin(), warnings_.end());
         report_.took = now() - start_;
         return std::move(report_);
     }
@@ -273,6 +279,7 @@ private:
     const ProgressFunction& progress_;
     Instant start_;
     Report report_;
+    std::vector<std::string> warnings_;
     bool stopped_ = false;  // further runs would be pointless
     bool failure_is_new_ = false;
     bool save_failed_ = false;

@@ -71,8 +71,8 @@ std::string reproduction_line(const Counterexample& failure) {
 
 std::string failure_text(const Counterexample& failure) {
     const bool is_ours = failure.result.status == Status::quern_bug;
-    std::string text = fmt::format("{} {}: {}\n{}", is_ours ? "QUERN BUG" : "FAILED", failure.scenario.name,
-                                   failure.result.reason, short_timeline_text(failure));
+    std::string text = fmt::format("{} {}: {}\n{}{}", is_ours ? "QUERN BUG" : "FAILED", failure.scenario.name,
+                                   failure.result.reason, failure.result.details, short_timeline_text(failure));
     if (is_ours) text += "This is a bug in Quern, not in your consumer. Please report it with the scenario.\n";
     if (!is_ours && failure.scenario.rules.empty()) text += "It failed without any fault being injected.\n";
     text += reproduction_line(failure);
@@ -88,7 +88,7 @@ std::string inconclusive_text(const Report& report) {
     std::string text = "INCONCLUSIVE " + report.reason + "\n";
     const auto is_inconclusive = [](const Case& ran) { return ran.result.status == Status::inconclusive; };
     const auto first = std::ranges::find_if(report.cases, is_inconclusive);
-    if (first != report.cases.end()) text += output_tails(first->result);
+    if (first != report.cases.end()) text += first->result.details + output_tails(first->result);
     if (const auto count = static_cast<size_t>(std::ranges::count_if(report.cases, is_inconclusive)); count > 1)
         text += fmt::format("{} of {} scenarios were inconclusive.\n", count, report.cases.size());
     return text + fault_lists(report.cases);

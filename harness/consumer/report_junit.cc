@@ -9,7 +9,7 @@ namespace quern::harness::consumer {
 namespace {
 
 std::string case_details(const std::vector<Rule>& rules, const RunResult& result, const std::string& replay_command) {
-    std::string text;
+    std::string text = result.details;
     for (size_t i = 0; i < rules.size(); ++i)
         text += rules[i].to_string() + (result.fired.at(i) ? "\n" : "  # did not fire\n");
     text += timeline_text(result.timeline);

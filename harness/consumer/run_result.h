@@ -55,6 +55,9 @@ struct RunResult {
     std::vector<QueueFacts> queues{};  // all that existed at the end; needed only from a run without rules
     std::vector<ProgramOutput> output{};
     uint64_t trace_hash = 0;  // of a deterministic run; otherwise 0
+
+    std::string details{};                // lines that follow the reason, such as the difference of two states
+    std::vector<std::string> warnings{};  // what the workers' calls have shown, whatever the verdict
 };
 
 }  // namespace quern::harness::consumer

@@ -16,7 +16,8 @@ namespace fs = std::filesystem;
 constexpr size_t file_stem_bytes_max = 200;
 
 bool has_same_commands(const Scenario& a, const Scenario& b) {
-    return a.worker == b.worker && a.setup == b.setup && a.produce == b.produce && a.check == b.check;
+    return a.worker == b.worker && a.setup == b.setup && a.produce == b.produce && a.check == b.check &&
+           a.state == b.state;
 }
 
 }  // namespace

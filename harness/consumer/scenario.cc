@@ -19,14 +19,15 @@ namespace quern::harness::consumer {
 namespace {
 
 constexpr std::string_view scenario_magic = "quern-scenario";
-constexpr uint32_t scenario_version = 1;
+constexpr uint32_t scenario_version = 2;
 constexpr int64_t work_limit_ms_max = 86'400'000;
 
-constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] = {{"name", &Scenario::name},
-                                                                                  {"test", &Scenario::test},
-                                                                                  {"setup", &Scenario::setup},
-                                                                                  {"produce", &Scenario::produce},
-                                                                                  {"check", &Scenario::check}};
+constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] = {
+    {"name", &Scenario::name},       {"test", &Scenario::test},   {"setup", &Scenario::setup},
+    {"produce", &Scenario::produce}, {"check", &Scenario::check}, {"state", &Scenario::state}};
+
+// A file has the oldest version that can express it, so that older programs read it if they can.
+uint32_t version_needed(const Scenario& scenario) { return scenario.state.empty() ? 1 : 2; }
 
 class ScenarioReader {
 public:
@@ -90,7 +91,7 @@ private:
     Result<void> read_setting(const Words& words) {
         const std::vector<std::string> keys = {"name",   "test",    "worker",     "setup",    "produce",
                                                "check",  "workers", "work_limit", "delivery", "seed",
-                                               "queues", "message", "on",         "end"};
+                                               "queues", "message", "on",         "end",      "state"};
         const std::string& key = words[0];
         if (std::ranges::count(keys, key) == 0) return invalid(unknown_word("setting", key, keys));
         if (key == "end") return invalid("end takes no value");
@@ -140,7 +141,7 @@ private:
 }  // namespace
 
 std::string scenario_text(const Scenario& scenario) {
-    std::string text = fmt::format("{} {}\n", scenario_magic, scenario_version);
+    std::string text = fmt::format("{} {}\n", scenario_magic, version_needed(scenario));
     for (const auto& [name, member] : text_settings) {
         if (!(scenario.*member).empty()) text += fmt::format("{} {}\n", name, quote_word(scenario.*member));
     }

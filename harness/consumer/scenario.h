@@ -33,6 +33,7 @@ struct Scenario {
     std::string setup{};                // shell commands; empty: none
     std::string produce{};
     std::string check{};
+    std::string state{};  // prints what must be the same as after a run without faults
 
     std::string queues{};                  // the text of a file for `quern queue apply`
     std::vector<InputMessage> messages{};  // sent in this order

@@ -108,6 +108,12 @@ std::string quote_word(std::string_view bytes) {
     return word + '"';
 }
 
+std::string shortened(std::string_view text, size_t bytes_max) {
+    if (text.size() <= bytes_max) return std::string(text);
+    while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xc0U) == 0x80U) --bytes_max;
+    return std::string(text.substr(0, bytes_max)) + "...";
+}
+
 std::string count_of(size_t count, std::string_view noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }

@@ -21,6 +21,9 @@ Result<Words> split_words(std::string_view line);
 // The result is valid UTF-8 without control characters.
 std::string quote_word(std::string_view bytes);
 
+// Cuts a longer text at the start of a character, and appends "...".
+std::string shortened(std::string_view text, size_t bytes_max);
+
 // Returns "1 fault" or "2 faults".
 std::string count_of(size_t count, std::string_view noun);
 

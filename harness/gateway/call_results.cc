@@ -56,10 +56,17 @@ std::string apply_to_lease(RunState& run, const Call& call, Lease& lease, const 
     }
     const int64_t visibility_ms = entry.visibility_s.value_or(0) * 1000;
     lease.ends = run.simulated_now() + Duration::milliseconds(visibility_ms);
+    run.habits.extends_leases |= visibility_ms != 0;
     if (visibility_ms != 0)
         return fmt::format("sets the visibility timeout of {} to {}", name, typed_duration(visibility_ms));
     lease.length = Duration::zero();
     return "releases " + name;
+}
+
+void note_refusal(const Call& call, size_t entry) {
+    if (call.event->kind != consumer::EventKind::change_visibility) return;
+    Lease* lease = call.leases[entry];
+    if (lease != nullptr && lease->message->deleted_delivery == lease->delivery) ++lease->late_heartbeats;
 }
 
 void record_entries(RunState& run, const Call& call, const std::vector<ResponseEntry>& results) {
@@ -70,6 +77,7 @@ void record_entries(RunState& run, const Call& call, const std::vector<ResponseE
         const consumer::MessageName& name = call.event->entries[i].message;
         if (result != results.end() && result->failed) {
             if (std::ranges::count(call.failed_entries, result->id) > 0) continue;
+            note_refusal(call, i);
             record_call(run, call, fmt::format("gets an error for {} in a batch", name.to_string()), name);
         } else if (call.event->kind == consumer::EventKind::send) {
             if (result != results.end()) run.ledger.add_sent(name, result->message_id);
@@ -88,6 +96,7 @@ void record_results(RunState& run, Call& call, const http::Response& response) {
         return call.is_poll() ? record_received(run, call, entries) : record_entries(run, call, entries);
     }
     if (call.worker == nullptr) return;
+    for (size_t i = 0; response.status == 400 && i < call.leases.size(); ++i) note_refusal(call, i);
     std::string reason = fmt::format("status {}", response.status);
     for (const auto& [name, value] : response.headers) {
         if (name == "x-quern-error") reason += ", " + value;

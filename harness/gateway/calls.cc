@@ -59,6 +59,9 @@ void note_poll(RunState& run, Call& call) {
     worker.polled[call.request->queue] = run.now();
     run.experience.polled_queues.insert(call.request->queue);
     run.anybody_polled = true;
+    const QueueState* queue = run.find_queue(call.request->queue);
+    const bool waits = call.request->poll.wait_s.value_or(queue == nullptr ? 1 : queue->attributes.receive_wait_ms) > 0;
+    (waits ? run.habits.long_polls : run.habits.short_polls) = true;
 }
 
 // A lease is settled by the attempt to delete it: the work is done, whatever happens to the request.
@@ -76,6 +79,9 @@ void note_work(RunState& run, Call& call) {
         if (!releases && std::ranges::count(worker.leases, lease) > 0) {
             const Duration silence = run.now() - (lease->abandoned ? lease->handed_over : silent_since);
             run.observed.work = std::max(run.observed.work, silence);
+            run.habits.outlasts_leases |= !lease->overtaken && lease->length > Duration::zero() &&
+                                          run.now() - lease->handed_over > lease->length &&
+                                          run.simulated_now() > lease->ends;
         }
         if (lease->overtaken && !releases && run.control != nullptr) {
             run.observed.work_outlasted = true;

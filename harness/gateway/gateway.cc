@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/gateway/call_review.h"
 #include "harness/gateway/calls.h"
 #include "harness/gateway/control_routes.h"
 #include "harness/gateway/faults.h"
@@ -268,6 +269,7 @@ consumer::RunResult Gateway::result() {
     for (const QueueState& queue : run.cluster->queues().value_or(std::vector<QueueState>{})) {
         result.queues.push_back({queue.name, metadata::is_fifo_name(queue.name), queue.attributes.receives_max});
     }
+    review_calls(run, result);
     if (std::string violation = run.cluster->violation(); !violation.empty()) {
         result.status = consumer::Status::quern_bug;
         result.reason = std::move(violation);

@@ -29,6 +29,7 @@ struct Lease {
     Instant handed_over{};
     std::set<std::string> points{};  // that its holder has passed with it
     uint32_t holds = 0;              // faults that pause its holder
+    uint32_t late_heartbeats = 0;    // visibility changes that were refused after its delete
     bool abandoned = false;          // its holder has been silent for the work limit
     bool overtaken = false;          // and time was skipped since
 };

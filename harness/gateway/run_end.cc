@@ -25,6 +25,7 @@ std::string duration_words(Duration length) { return typed_duration(length.to_mi
 void note_departure(RunState& run, const TrackedMessage& message, const QueueState& queue) {
     const std::string name = message.name.to_string();
     if (queue.attributes.receives_max > 0 && message.deliveries >= queue.attributes.receives_max) {
+        run.habits.dead_letters.insert(message.name);
         return run.record(nullptr, consumer::EntryKind::note,
                           fmt::format("{} moves to the dead-letter queue {}", name, queue.dead_letter_queue),
                           {message.name});

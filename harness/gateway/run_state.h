@@ -107,6 +107,15 @@ struct Experience {
     uint32_t runs = 0;
 };
 
+// How the workers have used SQS in this run.
+struct Habits {
+    bool short_polls = false;
+    bool long_polls = false;
+    bool extends_leases = false;
+    bool outlasts_leases = false;  // in real time
+    std::set<consumer::MessageName> dead_letters{};
+};
+
 struct RunContext {
     Env& env;
     HttpServer& server;
@@ -179,6 +188,7 @@ struct RunState : RunContext {
     std::optional<Instant> drained_since{};
     Duration skipped{};  // since the last delivery or pause
     Observations observed{};
+    Habits habits{};
 
     Instant followed = now();  // simulated time has followed real time up to here
     sim::SimTime work_began{};

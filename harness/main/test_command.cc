@@ -24,13 +24,13 @@ namespace quern::harness {
 namespace {
 
 constexpr const char* test_footer = R"(Example:
-  quern-sim test --queue orders --send orders.txt --workers 2 --setup ./reset.sh \
-      --check ./check.sh -- python3 worker.py
+  quern-sim test --queue orders --send orders.txt --setup ./reset.sh \
+      --state 'sqlite3 payments.db "SELECT * FROM charges"' -- python3 worker.py
 
 Each run starts a fresh cluster, runs --setup, sends the input, runs --produce, starts the
 workers and injects faults. When the queues are drained and the workers are idle, it sends
-them SIGTERM, waits for them to exit, and runs --check. Workers that exit earlier are
-restarted. A failure is confirmed by a run that skips no time and lets the workers run on.
+them SIGTERM, waits for them to exit, and runs --check and --state. Workers that exit earlier
+are restarted. A failure is confirmed by a run that skips no time and lets the workers run on.
 A CMD is run by sh in the current directory.
 
 All programs get these variables, and none of your own AWS_* settings or credential files:
@@ -55,6 +55,7 @@ struct TestArguments {
     std::optional<std::string> setup;
     std::optional<std::string> produce;
     std::optional<std::string> check;
+    std::optional<std::string> state;
     std::optional<uint32_t> worker_count;
     std::optional<Duration> work_limit;
     std::vector<std::string> rules;
@@ -91,6 +92,7 @@ Result<consumer::Scenario> test_scenario(const TestArguments& a) {
     scenario->setup = a.setup.value_or(scenario->setup);
     scenario->produce = a.produce.value_or(scenario->produce);
     scenario->check = a.check.value_or(scenario->check);
+    scenario->state = a.state.value_or(scenario->state);
     scenario->workers = a.worker_count.value_or(scenario->workers);
     scenario->work_limit = a.work_limit.value_or(scenario->work_limit);
     if (scenario->worker.empty() || scenario->workers == 0)
@@ -181,8 +183,8 @@ int test_consumer(const TestArguments& a) {
                                   : consumer::replay(options, *scenario, a.replay_file, run, show);
     printer.clear();
     for (const std::string& note : runner.notes()) report.notes.push_back(note);
-    if (scenario->check.empty() && report.status == consumer::Status::passed)
-        report.notes.emplace_back("Without --check, a pass shows only that the queues were drained.");
+    if (scenario->check.empty() && scenario->state.empty() && report.status == consumer::Status::passed)
+        report.notes.emplace_back("Without --state or --check, a pass shows only that the queues were drained.");
     const bool written = write_test_reports(a, report);
     if (report.status == consumer::Status::interrupted) return 128 + runner.interrupting_signal();
     return written || report.exit_status() != 0 ? report.exit_status() : exit_usage;
@@ -250,6 +252,8 @@ void add_test_program_options(CLI::App& command, TestArguments& a) {
     };
     add_command("--produce", a.produce, "send messages with this command, as Celery needs");
     add_command("--setup", a.setup, "reset your own state before each run");
+    add_command("--state", a.state,
+                "print your application's state; each run must end with the lines of a run without faults");
     add_command("--check", a.check, "check the result; if it fails, its last line of output is the reason");
     command
         .add_option_function<uint32_t>(
@@ -261,7 +265,7 @@ void add_test_program_options(CLI::App& command, TestArguments& a) {
                    "the longest that a worker works on a message without calling SQS; default: 2s, or more if the "
                    "workers need it");
     add_test_limit(command, "--command-limit", a.limits.command, bounds,
-                   "time for --setup, --produce, --check and a worker's start, default 30s each");
+                   "time for --setup, --produce, --check, --state and a worker's start, default 30s each");
     add_test_limit(command, "--stop-limit", a.limits.stop, bounds, "time from SIGTERM to SIGKILL, default 10s");
     add_test_limit(command, "--settle-limit", a.limits.settle, bounds,
                    "real time without progress after which a message is stuck, default 15s");

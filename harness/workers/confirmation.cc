@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
+#include "harness/workers/state_difference.h"
 #include "system/base/duration_text.h"
 
 namespace quern::harness::workers {
@@ -33,6 +35,33 @@ bool has_failed_check(const Attempt& attempt) {
     return attempt.result.status == Status::failed && attempt.result.check != gateway::stuck_check;
 }
 
+consumer::Scenario without_faults(consumer::Scenario scenario) {
+    scenario.name.clear();
+    scenario.rules.clear();
+    scenario.delivery = consumer::Delivery::serial;
+    scenario.seed = 1;
+    return scenario;
+}
+
+consumer::RunResult as_reference_failure(consumer::RunResult result) {
+    if (result.status == Status::failed) result.reason = "in the run without faults, " + result.reason;
+    result.fired.clear();
+    return result;
+}
+
+void compare_with_reference(const std::string& expected, Attempt& made) {
+    consumer::RunResult& result = made.result;
+    if (result.status != Status::passed) return;
+    const StateDifference difference = compare_states(expected, made.state);
+    if (difference.empty()) return;
+    result.status = Status::failed;
+    result.check = "state";
+    result.reason = fmt::format("the state has {}, compared with a run without faults", difference.summary());
+    result.details = difference.lines();
+    if (!difference.missing.empty() && !difference.extra.empty())
+        result.details += "If the lines differ only in generated IDs or times, leave those out of --state.\n";
+}
+
 bool has_action(const consumer::Scenario& scenario, consumer::ActionKind kind) {
     return std::ranges::any_of(scenario.rules, [kind](const consumer::Rule& rule) { return rule.action.kind == kind; });
 }
@@ -43,23 +72,84 @@ Confirmation::Confirmation(const ConfirmationOptions& options, AttemptFunction a
     : options_(options), attempt_(std::move(attempt)), announce_(std::move(announce)) {}
 
 consumer::RunResult Confirmation::run(const consumer::Scenario& scenario) {
+    const consumer::Scenario plain = without_faults(scenario);
+    if (!scenario.state.empty() && !references_.contains(consumer::scenario_text(plain))) {
+        consumer::Scenario named = plain;
+        named.name = scenario.name;
+        consumer::RunResult first = find_reference(plain).result;
+        if (named == scenario) return first;
+        if (first.status != Status::passed) return as_reference_failure(std::move(first));
+    }
+    return decide(scenario).result;
+}
+
+Attempt Confirmation::decide(const consumer::Scenario& scenario) {
     Attempt fast = run_fast(scenario);
     // Once the consumer is known to be faulty, shrinking and reproducing need not wait.
-    if (has_confirmed_failure_ || !options_.confirms) return std::move(fast.result);
+    if (has_confirmed_failure_ || !options_.confirms) return fast;
     // Without faults the likely cause is work in the background, and a short wait for it makes all later runs faster.
     while (has_failed_check(fast) && scenario.rules.empty() && linger_step_ + 1 < linger_step_max) {
         linger_longer();
         fast = run_fast(scenario);
     }
-    if (fast.result.status != Status::failed) return std::move(fast.result);
-    consumer::RunResult result = confirm(scenario, std::move(fast));
-    has_confirmed_failure_ = result.status == Status::failed;
-    return result;
+    if (fast.result.status != Status::failed) return fast;
+    announce_(fmt::format("Suspected a failure: {}", fast.result.reason));
+    // The reference was stopped early too.
+    const consumer::Scenario plain = without_faults(scenario);
+    const auto reference = references_.find(consumer::scenario_text(plain));
+    if (reference != references_.end() && !reference->second.is_final) {
+        const std::string before = std::move(reference->second.state);
+        references_.erase(reference);
+        Attempt verified = verify_reference(plain, {.state = before}, linger_step_max);
+        if (verified.result.status != Status::passed) return {as_reference_failure(std::move(verified.result))};
+        if (verified.state != before) fast = run_fast(scenario);
+        if (fast.result.status != Status::failed) return fast;
+    }
+    Attempt confirmed = confirm(scenario, std::move(fast));
+    has_confirmed_failure_ = confirmed.result.status == Status::failed;
+    return confirmed;
+}
+
+Attempt Confirmation::find_reference(const consumer::Scenario& plain) {
+    Attempt first = decide(plain);
+    if (first.result.check == state_command_check) first.result.status = Status::setup_error;
+    if (first.result.status != Status::passed) return first;
+    if (!has_confirmed_failure_) return verify_reference(plain, std::move(first), linger_step_ + 1);
+    references_[consumer::scenario_text(plain)] = {first.state};
+    return first;
+}
+
+// Keeps the known state if a longer wait after the drain does not change it. A new state must occur twice.
+Attempt Confirmation::verify_reference(const consumer::Scenario& plain, Attempt known, uint32_t step) {
+    step = std::min(step, linger_step_max);
+    for (;; ++step) {
+        const uint32_t usual_step = std::exchange(linger_step_, step);
+        Attempt longer = decide(plain);
+        if (longer.result.status != Status::passed) return longer;
+        if (compare_states(known.state, longer.state).empty()) {
+            if (linger_step_ == step) linger_step_ = usual_step;
+            break;
+        }
+        known = decide(plain);
+        if (known.result.status != Status::passed) return known;
+        const StateDifference difference = compare_states(longer.state, known.state);
+        if (difference.empty()) break;
+        if (step < linger_step_max && difference.missing.size() != difference.extra.size()) continue;
+        known.result.status = Status::inconclusive;
+        known.result.reason = "--state differs between two runs without faults; leave out times and generated IDs";
+        known.result.details = difference.lines();
+        return known;
+    }
+    references_[consumer::scenario_text(plain)] = {known.state, step == linger_step_max};
+    if (known.state.empty()) notes_.insert("--state printed nothing after the run without faults.");
+    return known;
 }
 
 Attempt Confirmation::attempt(consumer::Scenario scenario, const gateway::Patience& patience) {
+    const auto reference = references_.find(consumer::scenario_text(without_faults(scenario)));
     scenario.work_limit = std::max(scenario.work_limit, work_limit_);
     Attempt made = attempt_(scenario, patience);
+    if (reference != references_.end()) compare_with_reference(reference->second.state, made);
     if (made.result.status == Status::passed && scenario.rules.empty())
         poison_messages_.insert(made.observed.unfinished.begin(), made.observed.unfinished.end());
     return made;
@@ -84,14 +174,12 @@ bool Confirmation::learn_work_limit(const consumer::Scenario& scenario, const ga
     return true;
 }
 
-consumer::RunResult Confirmation::confirm(const consumer::Scenario& scenario, Attempt failure) {
+Attempt Confirmation::confirm(const consumer::Scenario& scenario, Attempt failure) {
     // Skipped time does not end a poll loop, but the worker may only be backing off.
     if (failure.observed.stopped_polling) {
-        announce_(fmt::format("{}: {}. Running it again, in case the worker is only backing off.", scenario.name,
-                              failure.result.reason));
+        announce_("Running it again, in case the worker is only backing off.");
         failure = attempt(scenario, {.linger = linger(linger_step_), .allows_backoff = true});
-        if (failure.result.status != Status::failed || failure.observed.stopped_polling)
-            return std::move(failure.result);
+        if (failure.result.status != Status::failed || failure.observed.stopped_polling) return failure;
     }
     std::pair<consumer::MessageName, Duration> longest;
     for (const auto& [name, skip] : failure.observed.skips) {
@@ -107,16 +195,16 @@ consumer::RunResult Confirmation::confirm(const consumer::Scenario& scenario, At
             "; skipped time may be the cause, and the time until {} returns ({}) is too long to wait for; shorten the "
             "visibility timeout to {}, raise --settle-limit, or trust skipped time with --no-confirm",
             longest.first.to_string(), rounded_duration(longest.second), rounded_duration(limit));
-        return std::move(result);
+        return failure;
     }
     // A run ends when its queues are drained, so a generous wait costs nothing unless a message is never deleted.
     const Duration wait = poison_messages_.empty() ? limit : std::max(longest.second, options_.settle_limit);
     const gateway::Patience patience{
         .real_wait = wait + margin, .linger = linger(linger_step_max), .allows_backoff = true};
-    announce_(fmt::format("{}: {}. Confirming this in real time, which takes {} s or more.", scenario.name,
-                          failure.result.reason, (longest.second + patience.linger).to_milliseconds() / 1000));
+    announce_(fmt::format("Confirming it in real time, which takes {} s or more.",
+                          (longest.second + patience.linger).to_milliseconds() / 1000));
     Attempt patient = repeat_patiently(scenario, failure, patience);
-    if (patient.result.status != Status::passed) return std::move(patient.result);
+    if (patient.result.status != Status::passed) return patient;
     learn_work_limit(scenario, patient.observed);
     const bool skipped = longest.second > Duration::zero();
     if (!skipped || linger_step_ == 0) linger_longer();
@@ -125,7 +213,7 @@ consumer::RunResult Confirmation::confirm(const consumer::Scenario& scenario, At
             "A run failed with skipped time, but passed in real time. If the worker's own locks expire, shorter locks "
             "and a shorter --visibility make the test faster.");
     }
-    return std::move(patient.result);
+    return patient;
 }
 
 Attempt Confirmation::repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure,

@@ -3,9 +3,12 @@
 // A fast run skips time, and stops the workers as soon as the queues are drained. Neither ages a worker's own locks or
 // lets its background threads finish, so a failure counts only if it recurs in a run without these shortcuts. What the
 // runs show about the workers' speed is kept for the later ones.
+//
+// The state that a run leaves is compared with a reference: that of a run without faults on the same input.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 
@@ -13,10 +16,14 @@
 
 namespace quern::harness::workers {
 
+// RunResult::check of a run whose state command has failed.
+constexpr std::string_view state_command_check = "state command";
+
 // One run of a scenario.
 struct Attempt {
     consumer::RunResult result{};
     gateway::Observations observed{};
+    std::string state{};  // the output of the scenario's state command
 };
 
 struct ConfirmationOptions {
@@ -37,10 +44,18 @@ public:
     const std::set<std::string>& notes() const { return notes_; }
 
 private:
+    struct Reference {
+        std::string state;
+        bool is_final = false;  // the longest wait after the drain does not change it
+    };
+
+    Attempt decide(const consumer::Scenario& scenario);
+    Attempt find_reference(const consumer::Scenario& plain);
+    Attempt verify_reference(const consumer::Scenario& plain, Attempt known, uint32_t step);
     Attempt attempt(consumer::Scenario scenario, const gateway::Patience& patience);
     Attempt run_fast(const consumer::Scenario& scenario);
     bool learn_work_limit(const consumer::Scenario& scenario, const gateway::Observations& observed);
-    consumer::RunResult confirm(const consumer::Scenario& scenario, Attempt failure);
+    Attempt confirm(const consumer::Scenario& scenario, Attempt failure);
     Attempt repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure, gateway::Patience patience);
     Duration linger(uint32_t step) const;
     bool linger_longer();
@@ -52,6 +67,7 @@ private:
     Duration work_limit_{};  // as learnt
     uint32_t linger_step_ = 0;
     std::set<consumer::MessageName> poison_messages_;  // unfinished in a run that passed without faults
+    std::map<std::string, Reference> references_;      // by the text of the scenario without faults
     bool has_confirmed_failure_ = false;
     std::set<std::string> notes_;
 };

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/consumer/words.h"
 #include "system/base/typed_words.h"
 
 namespace quern::harness::workers {
@@ -50,10 +51,7 @@ std::string OutputTail::last_line() const {
         line = plain_line(rest.substr(end == std::string_view::npos ? 0 : end + 1));
         rest = rest.substr(0, end == std::string_view::npos ? 0 : end);
     }
-    if (line.size() <= last_line_bytes_max) return line;
-    size_t cut = last_line_bytes_max;
-    while (cut > 0 && continues_character(line[cut])) --cut;
-    return line.substr(0, cut) + "...";
+    return consumer::shortened(line, last_line_bytes_max);
 }
 
 }  // namespace quern::harness::workers

@@ -21,6 +21,8 @@ public:
     std::string scratch() const { return root_ + "/run"; }
     // The bodies of the input messages, one per line.
     std::string input_file() const { return root_ + "/input.txt"; }
+    // The standard error of the state command.
+    std::string errors_file() const { return root_ + "/errors.txt"; }
 
 private:
     std::string root_;

@@ -13,6 +13,7 @@
 #include "harness/workers/worker_pool.h"
 #include "system/base/duration_text.h"
 #include "system/base/quantity.h"
+#include "system/os/text_file.h"
 
 namespace quern::harness::workers {
 
@@ -22,6 +23,7 @@ using consumer::Status;
 
 // How late a deadline may be noticed. Exits and the gateway's progress are noticed at once.
 constexpr Duration run_tick = Duration::milliseconds(20);
+constexpr size_t state_bytes_max = size_t{8} << 20U;
 constexpr uint64_t flood_bytes_min = 1024 * 1024;
 
 // SIGHUP stays ignored under nohup.
@@ -60,7 +62,7 @@ public:
         if (!prepare()) return {verdict_};
         const bool ran = run_step("setup", scenario_.setup) && require(gateway_.send_input()) &&
                          run_step("produce", scenario_.produce) && run_workers();
-        if (ran && gateway_.result().status == Status::passed) run_check();
+        if (ran && gateway_.result().status == Status::passed && run_check()) run_state();
         consumer::RunResult result = gateway_.result();
         stop_commands();
         if (runner_.signal_ != 0) end(Status::interrupted, "interrupted");
@@ -72,7 +74,7 @@ public:
         for (uint32_t worker = 1; worker <= scenario_.workers; ++worker)
             add_output(fmt::format("worker {}", worker), pool_.output(worker), result);
         for (const Command& command : commands_) add_output(command.name, command.output, result);
-        return {std::move(result), gateway_.observations()};
+        return {std::move(result), gateway_.observations(), std::move(state_)};
     }
 
 private:
@@ -123,9 +125,16 @@ private:
     // Returns true if the command has exited, with whatever status.
     bool run_command(const std::string& name, const std::string& text) {
         Command& command = commands_.emplace_back(Command{name});
-        const os::TreeOptions options{{"/bin/sh", "-c", text}, environment_.entries(gateway_.command_identity(), 0)};
-        auto started = os::ProcessTree::start(runner_.env_, options,
-                                              [&command](std::string_view bytes) { command.output.add(bytes); });
+        os::TreeOptions options{{"/bin/sh", "-c", text}, environment_.entries(gateway_.command_identity(), 0)};
+        // Only standard output is the state.
+        const bool is_state = name == "state";
+        if (is_state)
+            options.command = {"/bin/sh", "-c", R"(exec /bin/sh -c "$0" 2>"$1")", text, directory_.errors_file()};
+        auto started =
+            os::ProcessTree::start(runner_.env_, options, [this, &command, is_state](std::string_view bytes) {
+                if (!is_state) command.output.add(bytes);
+                if (is_state && state_.size() <= state_bytes_max) state_ += bytes;
+            });
         if (!require(started)) return false;
         command.tree = std::move(*started);
         const Duration limit = runner_.limits_.command;
@@ -177,17 +186,29 @@ private:
         return end(problem->status, problem->reason);
     }
 
-    void run_check() {
-        if (scenario_.check.empty() || !run_command("check", scenario_.check)) return;
+    bool run_check() {
+        if (scenario_.check.empty()) return true;
+        if (!run_command("check", scenario_.check)) return false;
         const Command& check = commands_.back();
-        if (check.exit.ok()) return;
-        if (could_not_run(check.exit)) {
-            end(Status::setup_error, check.failure());
-            return;
-        }
+        if (check.exit.ok()) return true;
+        if (could_not_run(check.exit)) return end(Status::setup_error, check.failure());
         const std::string line = check.output.last_line();
         verdict_.check = check_label(scenario_.check);
-        end(Status::failed, fmt::format("{}: {}", verdict_.check, line.empty() ? check.exit.to_string() : line));
+        return end(Status::failed, fmt::format("{}: {}", verdict_.check, line.empty() ? check.exit.to_string() : line));
+    }
+
+    bool run_state() {
+        if (scenario_.state.empty()) return true;
+        if (!run_command("state", scenario_.state)) return false;
+        Command& state = commands_.back();
+        state.output.add(os::read_bounded_file(directory_.errors_file(), state_bytes_max).value_or(""));
+        if (state_.size() > state_bytes_max)
+            return end(Status::setup_error, "--state printed more than " + typed_bytes(state_bytes_max));
+        if (state.exit.ok()) return true;
+        if (could_not_run(state.exit)) return end(Status::setup_error, state.failure());
+        // What the command reads may be missing because work was lost, or because it is not done yet.
+        verdict_.check = state_command_check;
+        return end(Status::failed, state.failure());
     }
 
     // A server that --setup started gets the chance to shut down cleanly.
@@ -217,6 +238,7 @@ private:
     Environment environment_;
     std::list<Command> commands_;
     WorkerPool pool_;
+    std::string state_;
     consumer::RunResult verdict_;
 };
 

@@ -100,7 +100,7 @@ TEST(ScenarioFile, every_truncation_is_rejected) {
 
 TEST(ScenarioFile, damage_is_reported_with_its_line) {
     const std::string head = "quern-scenario 1\n";
-    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 2\nnew things\n"), "a.plan:1: the file has format version 2");
+    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 3\nnew things\n"), "a.plan:1: the file has format version 3");
     QUERN_EXPECT_CONTAINS(error_of("seed 7\nclients 3\n"), "a.plan:1: not a scenario file");
     QUERN_EXPECT_CONTAINS(error_of(head + "\nworkers 65\nend"), "a.plan:3: workers '65' must be");
     QUERN_EXPECT_CONTAINS(error_of(head + "seed 1\nseed 2\nend"), "a.plan:3: seed is given twice");

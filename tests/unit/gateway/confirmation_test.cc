@@ -16,10 +16,11 @@ protected:
                 {.skips = {{{"orders", 1}, skipped}}}};
     }
     consumer::RunResult run(const std::string& rules = "") {
-        return confirmation.run({.rules = consumer::parse_rules(rules).value()});
+        return confirmation.run({.state = state, .rules = consumer::parse_rules(rules).value()});
     }
 
     std::function<Attempt(const consumer::Scenario&, const Patience&)> worker;
+    std::string state;
     std::vector<Patience> runs;
     Confirmation confirmation{{},
                               [this](const consumer::Scenario& scenario, const Patience& patience) {
@@ -74,6 +75,36 @@ TEST_F(Confirming, a_long_backoff_is_not_a_dead_poll_loop) {
         return made;
     };
     EXPECT_EQ(run("on delete before: error").status, Status::passed);
+}
+
+TEST_F(Confirming, a_state_may_change_its_order_but_not_its_lines) {
+    state = "cat";
+    std::string after_fault = "b\r\na";
+    worker = [&](const consumer::Scenario& scenario, const auto&) {
+        return Attempt{.state = scenario.rules.empty() ? "a\nb\n" : after_fault};
+    };
+    EXPECT_EQ(run(crash).status, Status::passed);
+    after_fault = "a\nb\na\n";
+    const consumer::RunResult result = run(crash);
+    EXPECT_EQ(result.status, Status::failed);
+    EXPECT_EQ(result.details, "  + a\n");
+}
+
+TEST_F(Confirming, a_reference_that_was_stopped_too_early_is_replaced) {
+    state = "cat";
+    worker = [](const consumer::Scenario& scenario, const Patience& patience) {
+        return Attempt{.state = !scenario.rules.empty() || patience.linger > Duration::seconds(8) ? "sent" : ""};
+    };
+    EXPECT_EQ(run().status, Status::passed);
+    EXPECT_EQ(run(crash).status, Status::passed);
+}
+
+TEST_F(Confirming, a_state_that_differs_without_faults_is_inconclusive) {
+    state = "date";
+    worker = [this](const auto&, const auto&) { return Attempt{.state = std::to_string(runs.size())}; };
+    const consumer::RunResult result = run();
+    EXPECT_EQ(result.status, Status::inconclusive);
+    EXPECT_EQ(result.details, "  - 2\n  + 3\n");
 }
 
 TEST_F(Confirming, the_work_limit_is_learnt) {

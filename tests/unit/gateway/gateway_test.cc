@@ -36,6 +36,7 @@ protected:
         consumer::Scenario scenario{.queues = queue_declaration("orders") + attributes, .workers = workers};
         for (uint32_t i = 1; i <= messages; ++i) scenario.messages.push_back({{"orders", i}, std::to_string(i)});
         scenario.delivery = delivery;
+        scenario.check = check;
         scenario.rules = consumer::parse_rules(rules).value();
         ASSERT_TRUE(gateway.listen());
         ASSERT_TRUE(gateway.begin_run(scenario));
@@ -107,6 +108,7 @@ private:
 protected:
     consumer::Delivery delivery = consumer::Delivery::serial;
     std::string queue = "orders";  // that calls go to
+    std::string check = "true";
     std::string signals;
     Gateway gateway{host_.env(), {.port = 9324}, this};
 };
@@ -335,6 +337,58 @@ TEST_F(GatewayRun, a_message_that_is_never_deleted_fails) {
     }
     EXPECT_EQ(gateway.result().status, Status::failed);
     EXPECT_NE(gateway.result().reason.find("orders/1 was neither deleted nor dead-lettered in"), std::string::npos);
+}
+
+TEST_F(GatewayRun, dead_letters_alone_are_inconclusive_without_a_check) {
+    check.clear();
+    start(1, 1, "", "dead_letter_queue = \"dead\"\nmax_receives = 1\n" + queue_declaration("dead"));
+    extend(1, poll(1), 0);
+    poll(1);
+    wait_ms(500);
+    EXPECT_EQ(gateway.result().status, Status::inconclusive);
+}
+
+TEST_F(GatewayRun, only_repeated_heartbeats_after_a_delete_get_a_warning) {
+    start(1, 1, "on send before: drop");
+    const Exchange& first = poll(1);
+    remove(1, first);
+    extend(1, first, 30);
+    EXPECT_EQ(gateway.result().warnings.size(), 0U);
+    extend(1, first, 30);
+    EXPECT_EQ(gateway.result().warnings.size(), 1U);
+}
+
+TEST_F(GatewayRun, a_dead_poll_loop_fails_although_another_worker_drains_the_queue) {
+    start(2, 1, "on delete before: error");
+    const Exchange& first = poll(1);
+    const Exchange& second = poll(2);
+    remove(1, first);
+    wait_ms(2500);
+    remove(2, second);
+    poll(2);
+    wait_ms(5000);
+    EXPECT_EQ(gateway.result().reason, "worker 1 still runs, but has not polled again after a failed call");
+}
+
+TEST_F(GatewayRun, a_patient_run_skips_no_time_and_lets_the_workers_run_on) {
+    prepare(2, 1, "on receive after: expire", "visibility = \"15s\"\n");
+    gateway.set_patience({.real_wait = Duration::seconds(60), .linger = Duration::seconds(3)});
+    send_and_start();
+    const Exchange& first = poll(1);
+    const Exchange& second = poll(2);
+    wait_ms(14'000);
+    EXPECT_FALSE(first.done || second.done);
+    wait_ms(1300);
+    remove(2, second);
+    poll(2);
+    wait_ms(500);
+    remove(1, first);
+    poll(1);
+    wait_ms(2000);
+    EXPECT_FALSE(gateway.finished());
+    wait_ms(2000);
+    EXPECT_TRUE(gateway.finished());
+    EXPECT_EQ(gateway.result().fired, std::vector{true});
 }
 
 TEST_F(GatewayRun, a_dead_letter_counts_as_settled) {
