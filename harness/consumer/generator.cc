@@ -127,10 +127,18 @@ Generator::Generator(Scenario base, const RunResult& fault_free) : base_(std::mo
         spare_deliveries_ = std::min(spare_deliveries_, spare);
     }
     for (const FaultPattern& each : common_patterns) add_family(fault_free, each.name, each.weight, rule_of(each));
+    for (Family& family : dependency_faults(fault_free.events)) {
+        if (family.rules[0].action.kind != ActionKind::overlap || workers_ > 1) families_.push_back(std::move(family));
+    }
+    for (const std::string& variable : base_.dependencies) {
+        if (std::ranges::count(fault_free.events, variable, &Event::point) == 0)
+            unused_dependencies_.push_back(variable);
+    }
     size_t points = 0;
     for (const std::string& point : point_names(fault_free)) {
         const bool named = ++points <= fixed_points_max;
-        for (const ActionKind kind : {ActionKind::kill, ActionKind::expire, ActionKind::overlap}) {
+        for (const ActionKind kind : {ActionKind::kill, ActionKind::expire, ActionKind::overlap, ActionKind::error}) {
+            if (kind == ActionKind::error && !base_.test.empty()) continue;  // a point in C++ cannot fail
             const std::string_view verb = kind == ActionKind::kill ? "crash" : action_name(kind);
             add_family(fault_free, named ? fmt::format("{}-at-{}", verb, point) : "", 3,
                        {.event = EventKind::point, .point = point, .action = {.kind = kind}});
@@ -198,7 +206,13 @@ std::vector<std::string> Generator::gaps() const {
     if (!has(EventKind::remove))
         gaps.emplace_back("Not tried: faults at deletes, because no worker deleted a message.");
     if (!has(EventKind::send)) gaps.emplace_back("Not tried: faults at sends, because no worker sent a message.");
-    if (!has(EventKind::point)) gaps.emplace_back("Not tried: faults inside the handler, because it has no points.");
+    if (!has(EventKind::point) && !base_.test.empty())
+        gaps.emplace_back("Not tried: faults inside the handler, because it has no points.");
+    if (base_.dependencies.empty() && base_.test.empty())
+        gaps.emplace_back("Not tried: faults at database and HTTP calls. Name their variables with --dependency.");
+    for (const std::string& variable : unused_dependencies_)
+        gaps.push_back(
+            fmt::format("Not tried: faults at {}, because no worker called it after its first poll.", variable));
     return gaps;
 }
 

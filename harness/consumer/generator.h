@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/consumer/run_result.h"
+#include "harness/consumer/dependency_faults.h"
 #include "harness/consumer/scenario.h"
 
 namespace quern::harness::consumer {
@@ -30,12 +30,7 @@ public:
     std::vector<std::string> gaps() const;
 
 private:
-    // A kind of fault, with one rule for each event that it can be keyed to, in the order of the run.
-    struct Family {
-        std::string name;  // of its fixed scenario; empty: only seeds use it
-        uint32_t weight = 1;
-        std::vector<Rule> rules;
-    };
+    using Family = FaultFamily;
     void add_family(const RunResult& fault_free, std::string name, uint32_t weight, const Rule& pattern);
     bool has(EventKind kind) const;
 
@@ -43,6 +38,7 @@ private:
     uint32_t workers_ = 1;
     uint32_t spare_deliveries_ = UINT32_MAX;
     std::string tightest_queue_;  // the one with the fewest spare deliveries
+    std::vector<std::string> unused_dependencies_;
     std::vector<Family> families_;
 };
 

@@ -12,6 +12,8 @@ constexpr size_t seen_events_max = 10'000;
 std::optional<size_t> matching_entry(const Rule& rule, const Event& event) {
     if (rule.event != event.kind || rule.point != event.point) return std::nullopt;
     if (rule.event != EventKind::point && rule.phase != event.phase) return std::nullopt;
+    if ((!rule.command.empty() && rule.command != event.command) || (rule.nth != 0 && rule.nth != event.nth))
+        return std::nullopt;
     if (rule.action.entry_only && !event.batch) return std::nullopt;
     // If an earlier entry failed while later ones commit, no consumer could restore the order.
     const bool only_last = rule.action.entry_only && event.kind == EventKind::send && !event.entries.empty() &&
@@ -54,10 +56,12 @@ std::optional<Match> Matcher::match(const Event& event) {
 void Matcher::retract(size_t rule) { fired_.at(rule) = false; }
 
 void Matcher::record(const Event& event) {
-    const auto is_same_poll = [&event](const Event& other) {
-        return is_poll(other) && other.worker == event.worker && other.entries == event.entries;
+    const bool repeats = is_poll(event) || (event.kind == EventKind::dependency && event.entries.empty());
+    const auto is_same = [&event](const Event& other) {
+        return other.kind == event.kind && other.phase == event.phase && other.worker == event.worker &&
+               other.entries == event.entries && other.point == event.point && other.command == event.command;
     };
-    if (seen_.size() == seen_events_max || (is_poll(event) && std::ranges::any_of(seen_, is_same_poll))) return;
+    if (seen_.size() == seen_events_max || (repeats && std::ranges::any_of(seen_, is_same))) return;
     seen_.push_back(event);
 }
 

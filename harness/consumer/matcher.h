@@ -20,13 +20,16 @@ struct EventEntry {
 //  - receive, before: every poll, with one entry that has only the queue.
 //  - receive, after: only if it returned messages.
 //  - point: one entry, the oldest message that the caller holds or else the last that it received; none if neither.
+//  - dependency: one entry, the oldest message that the caller is working on; none for a call from the background.
 struct Event {
     EventKind kind = EventKind::receive;
     Phase phase = Phase::before;
     std::string point{};
     std::vector<EventEntry> entries{};
-    bool batch = false;   // a batch call, whose entries can fail one by one
-    uint32_t worker = 0;  // counts from 1
+    bool batch = false;     // a batch call, whose entries can fail one by one; dependency: the caller holds a batch
+    uint32_t worker = 0;    // counts from 1
+    std::string command{};  // as in Rule
+    uint32_t nth = 0;
 };
 
 struct Match {
@@ -52,7 +55,7 @@ public:
     const std::vector<Rule>& rules() const { return rules_; }
     // One flag per rule.
     const std::vector<bool>& fired() const { return fired_; }
-    // The first 10,000 events in order, with only the first poll of each worker and queue.
+    // The first 10,000 events in order, with only the first of each poll and each call from the background.
     const std::vector<Event>& seen() const { return seen_; }
 
 private:

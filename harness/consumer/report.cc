@@ -28,7 +28,9 @@ std::string fault_label(const Rule& rule) {
     std::string action = rule.action.to_string();
     if (rule.action.kind == ActionKind::fault) action = "cluster " + action.substr(0, action.find(' ', 6));
     if (rule.event == EventKind::point) return fmt::format("{} at point {}", action, rule.point);
-    return fmt::format("{} {} {}", action, rule.phase == Phase::before ? "before" : "after", event_name(rule.event));
+    std::string call(event_name(rule.event));
+    if (rule.event == EventKind::dependency) call = (rule.command.empty() ? call : rule.command) + " to " + rule.point;
+    return fmt::format("{} {} {}", action, rule.phase == Phase::before ? "before" : "after", call);
 }
 
 std::string fault_lists(const std::vector<Case>& cases) {

@@ -18,7 +18,8 @@ namespace quern::harness::consumer {
 
 namespace {
 
-constexpr std::array<std::string_view, 5> event_names = {"receive", "delete", "send", "change_visibility", "point"};
+constexpr std::array<std::string_view, 6> event_names = {"receive",           "delete", "send",
+                                                         "change_visibility", "point",  "call"};
 constexpr std::array<std::string_view, 7> action_names = {"kill", "term",  "expire", "overlap",
                                                           "drop", "error", "fault"};
 constexpr size_t name_bytes_max = 80;
@@ -29,6 +30,28 @@ Result<Enum> enum_named(std::string_view what, const std::string& word, std::spa
     const auto found = std::ranges::find(names, word);
     if (found == names.end()) return invalid(unknown_word(what, word, {names.begin(), names.end()}));
     return static_cast<Enum>(found - names.begin());
+}
+
+// Takes the dependency, command= and nth= out of the words.
+Result<void> read_call_condition(Words& words, Rule& rule) {
+    if (words.empty() || !is_variable_name(words[0]))
+        return invalid("a call needs the variable of a --dependency, such as 'on call DATABASE_URL before: error'");
+    rule.point = words[0];
+    Words others;
+    for (const std::string& word : std::span(words).subspan(1)) {
+        if (word.starts_with("command=")) {
+            rule.command = word.substr(8);
+            if (!is_variable_name(rule.command)) return invalid("command= must be one word, such as COMMIT or POST");
+            for (char& c : rule.command) c = c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+        } else if (word.starts_with("nth=")) {
+            if (!parse_number(std::string_view(word).substr(4), rule.nth) || rule.nth == 0)
+                return invalid("nth= must be a number from 1");
+        } else {
+            others.push_back(word);
+        }
+    }
+    words = std::move(others);
+    return {};
 }
 
 // Reads the words between the event and the colon.
@@ -92,6 +115,9 @@ Result<void> check_can_fire(const Rule& rule) {
     if (rule.event == EventKind::send && rule.delivery > 0) return invalid("a send has no delivery=");
     if (rule.event == EventKind::remove && rule.phase == Phase::after && rule.action.kind == ActionKind::overlap)
         return invalid("a deleted message is not redelivered; use 'before'");
+    if (rule.event == EventKind::dependency &&
+        (rule.action.entry_only || rule.action.all_attempts || rule.action.error != ErrorKind::unavailable))
+        return invalid("drop and error take no arguments at a call to a dependency");
     if (rule.action.entry_only && (is_receive || rule.event == EventKind::point || rule.phase == Phase::after))
         return invalid("scope=entry applies only before a send, delete or change_visibility");
     return {};
@@ -115,9 +141,11 @@ std::string Action::to_string() const {
 
 std::string Rule::to_string() const {
     std::string text = fmt::format("on {}", event_name(event));
-    if (event == EventKind::point) text += " " + point;
+    if (!point.empty()) text += " " + point;
     if (!message.queue.empty()) text += " " + message.to_string();
     if (delivery > 0) text += fmt::format(" delivery={}", delivery);
+    if (!command.empty()) text += " command=" + command;
+    if (nth > 0) text += fmt::format(" nth={}", nth);
     if (event != EventKind::point) text += phase == Phase::before ? " before" : " after";
     return text + ": " + action.to_string();
 }
@@ -129,6 +157,8 @@ bool is_point_name(std::string_view name) {
     };
     return !name.empty() && name.size() <= name_bytes_max && std::ranges::all_of(name, is_allowed);
 }
+
+bool is_variable_name(std::string_view name) { return is_point_name(name) && name.find_first_of("-.") == name.npos; }
 
 Result<MessageName> parse_message_name(std::string_view word) {
     const size_t slash = word.find('/');
@@ -150,7 +180,9 @@ Result<Rule> parse_rule(std::string_view line) {
     const Result<EventKind> event = enum_named<EventKind>("event", (*condition)[1], event_names);
     if (!event) return fail(event.error());
     Rule rule{.event = *event};
-    return read_condition(std::span(*condition).subspan(2), rule)
+    Words words(condition->begin() + 2, condition->end());
+    return (rule.event == EventKind::dependency ? read_call_condition(words, rule) : Result<void>())
+        .and_then([&] { return read_condition(words, rule); })
         .and_then([&] { return read_action(*action, rule.action); })
         .and_then([&] { return check_can_fire(rule); })
         .map([&] { return rule; });

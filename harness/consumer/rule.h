@@ -5,6 +5,7 @@
 //     on receive orders before: error attempts=all
 //     on send invoices/1 before: error scope=entry
 //     on point charged orders/2 delivery=1: expire
+//     on call DATABASE_URL orders/2 command=COMMIT nth=1 after: drop
 //     on receive orders/1 after: fault kill a=@leader group=1 for=2s
 #pragma once
 
@@ -28,8 +29,8 @@ struct MessageName {
     auto operator<=>(const MessageName&) const = default;  // NOLINT: clang-tidy 14 sees a null pointer here
 };
 
-// `remove` is spelled "delete" in rules.
-enum class EventKind : uint8_t { receive, remove, send, change_visibility, point };
+// `remove` is spelled "delete" in rules, and `dependency` is "call".
+enum class EventKind : uint8_t { receive, remove, send, change_visibility, point, dependency };
 
 // `before` holds the request. `after` lets it commit and holds the response. A point has only `before`.
 enum class Phase : uint8_t { before, after };
@@ -59,11 +60,14 @@ struct Action {
 
 struct Rule {
     EventKind event = EventKind::receive;
-    std::string point{};  // the name of a point
+    std::string point{};  // the name of a point, or the variable of a dependency
     MessageName message{};
     uint32_t delivery = 0;  // counts from 1; 0: any
     Phase phase = Phase::before;
     Action action{};
+    // For a call to a dependency: its command, and its number among the delivery's calls with that command.
+    std::string command{};  // empty: any
+    uint32_t nth = 0;       // 0: any
 
     std::string to_string() const;
     bool operator==(const Rule&) const = default;
@@ -74,6 +78,9 @@ std::string_view action_name(ActionKind kind);
 
 // Names of points are 1 to 80 letters, digits, '-', '_' and '.'.
 bool is_point_name(std::string_view name);
+
+// Names of environment variables are 1 to 80 letters, digits and '_'.
+bool is_variable_name(std::string_view name);
 
 // Errors are invalid_argument, and their detail is a whole message.
 Result<MessageName> parse_message_name(std::string_view word);

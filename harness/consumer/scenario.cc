@@ -27,7 +27,11 @@ constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] =
     {"produce", &Scenario::produce}, {"check", &Scenario::check}, {"state", &Scenario::state}};
 
 // A file has the oldest version that can express it, so that older programs read it if they can.
-uint32_t version_needed(const Scenario& scenario) { return scenario.state.empty() ? 1 : 2; }
+uint32_t version_needed(const Scenario& scenario) {
+    const auto is_new = [](const Rule& rule) { return rule.event == EventKind::dependency; };
+    const bool has_new_settings = !scenario.state.empty() || !scenario.dependencies.empty();
+    return has_new_settings || std::ranges::any_of(scenario.rules, is_new) ? 2 : 1;
+}
 
 class ScenarioReader {
 public:
@@ -41,7 +45,8 @@ public:
         const std::string& key = words->front();
         if (key == "on") return read_rule(line);
         if (key == "message") return read_message(*words);
-        if (key != "queues" && !given_.insert(key).second) return invalid(key + " is given twice");
+        if (key != "queues" && key != "dependency" && !given_.insert(key).second)
+            return invalid(key + " is given twice");
         if (key == "end" && words->size() == 1) {
             ended_ = true;
             return {};
@@ -89,9 +94,9 @@ private:
     }
 
     Result<void> read_setting(const Words& words) {
-        const std::vector<std::string> keys = {"name",   "test",    "worker",     "setup",    "produce",
-                                               "check",  "workers", "work_limit", "delivery", "seed",
-                                               "queues", "message", "on",         "end",      "state"};
+        const std::vector<std::string> keys = {"name",    "test",       "worker",   "setup",     "produce", "check",
+                                               "workers", "work_limit", "delivery", "seed",      "queues",  "message",
+                                               "on",      "end",        "state",    "dependency"};
         const std::string& key = words[0];
         if (std::ranges::count(keys, key) == 0) return invalid(unknown_word("setting", key, keys));
         if (key == "end") return invalid("end takes no value");
@@ -103,6 +108,7 @@ private:
             return {};
         }
         if (words.size() > 2) return invalid(key + " takes one value; put it in double quotes");
+        if (key == "dependency") return add_dependency(scenario_, words[1]);
         return read_value(key, words[1]).map_error([&](const Error& error) {
             return Error(error.code, fmt::format("{} '{}' {}", key, printable(words[1], 60), error.detail));
         });
@@ -140,6 +146,19 @@ private:
 
 }  // namespace
 
+Result<void> add_dependency(Scenario& scenario, const std::string& variable) {
+    // A mistaken value may hold a password, so it is not quoted.
+    if (!is_variable_name(variable))
+        return invalid("a dependency is the name of an environment variable, such as DATABASE_URL, not its value");
+    if (variable == "AWS_ENDPOINT_URL" || variable == "AWS_ENDPOINT_URL_SQS" || variable == "QUEUE_URL")
+        return invalid(variable + " cannot be a dependency: it names the simulated cluster");
+    if (std::ranges::count(scenario.dependencies, variable) > 0) return {};
+    if (scenario.dependencies.size() == scenario_dependencies_max)
+        return invalid(fmt::format("a test may have at most {} dependencies", scenario_dependencies_max));
+    scenario.dependencies.push_back(variable);
+    return {};
+}
+
 std::string scenario_text(const Scenario& scenario) {
     std::string text = fmt::format("{} {}\n", scenario_magic, version_needed(scenario));
     for (const auto& [name, member] : text_settings) {
@@ -150,6 +169,7 @@ std::string scenario_text(const Scenario& scenario) {
         for (const std::string& word : scenario.worker) text += " " + quote_word(word);
         text += "\n";
     }
+    for (const std::string& variable : scenario.dependencies) text += fmt::format("dependency {}\n", variable);
     if (scenario.workers > 0) text += fmt::format("workers {}\n", scenario.workers);
     text += fmt::format("work_limit {}\ndelivery {}\nseed {}\n", typed_duration(scenario.work_limit.to_milliseconds()),
                         scenario.delivery == Delivery::serial ? "serial" : "concurrent", scenario.seed);

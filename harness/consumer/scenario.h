@@ -13,6 +13,7 @@ namespace quern::harness::consumer {
 constexpr size_t scenario_bytes_max = size_t{64} << 20U;
 constexpr uint32_t scenario_workers_max = 64;
 constexpr size_t scenario_messages_max = 10'000;
+constexpr size_t scenario_dependencies_max = 8;
 constexpr size_t scenario_rules_max = 1000;
 
 struct InputMessage {
@@ -33,7 +34,8 @@ struct Scenario {
     std::string setup{};                // shell commands; empty: none
     std::string produce{};
     std::string check{};
-    std::string state{};  // prints what must be the same as after a run without faults
+    std::string state{};                      // prints what must be the same as after a run without faults
+    std::vector<std::string> dependencies{};  // variables whose servers the workers reach through a relay
 
     std::string queues{};                  // the text of a file for `quern queue apply`
     std::vector<InputMessage> messages{};  // sent in this order
@@ -45,6 +47,9 @@ struct Scenario {
 
     bool operator==(const Scenario&) const = default;
 };
+
+// An error's detail is a whole message.
+Result<void> add_dependency(Scenario& scenario, const std::string& variable);
 
 std::string scenario_text(const Scenario& scenario);
 

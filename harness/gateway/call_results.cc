@@ -115,6 +115,7 @@ std::string describe_call(const Call& call) {
         case consumer::EventKind::change_visibility:
             return "visibility change of " + (messages.empty() ? "an unknown message" : messages);
         case consumer::EventKind::point: return "call of point " + call.event->point;
+        case consumer::EventKind::dependency: return call.relayed;
     }
     QUERN_UNREACHABLE();
 }

@@ -6,6 +6,7 @@
 
 #include "harness/gateway/call_results.h"
 #include "harness/gateway/faults.h"
+#include "harness/gateway/relayed_calls.h"
 #include "harness/gateway/sqs_response.h"
 
 namespace quern::harness::gateway {
@@ -235,6 +236,7 @@ void match_and_proceed(RunState& run, Call& call) {
 }
 
 void proceed(RunState& run, Call& call) {
+    if (!call.relayed.empty()) return end_relayed_call(run, call, RelayedEnd::passed);
     if (call.response) return respond(run, call, std::move(*call.response));
     if (!call.is_poll()) return forward(run, call);
     // Only the cluster knows the error for an invalid poll.
@@ -270,6 +272,7 @@ void respond(RunState& run, Call& call, http::Response response) {
 }
 
 void drop(RunState& run, Call& call) {
+    if (!call.relayed.empty()) return end_relayed_call(run, call, RelayedEnd::cut);
     note_outcome(run, call, true, true);
     const ConnectionId id = call.id;
     run.calls.erase(id);
@@ -280,6 +283,7 @@ void abandon_call(RunState& run, Call& call) {
     const ConnectionId id = call.id;
     run.server.close(id);
     if (call.hold) end_hold(run, call);
+    if (!call.relayed.empty()) return end_relayed_call(run, call, RelayedEnd::cut);
     call.caller_gone = true;
     if (call.stage != Call::Stage::forwarded) run.calls.erase(id);
 }

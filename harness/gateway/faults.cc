@@ -7,6 +7,7 @@
 #include "harness/consumer/cluster_fault.h"
 #include "harness/gateway/call_results.h"
 #include "harness/gateway/calls.h"
+#include "harness/gateway/relayed_calls.h"
 #include "harness/gateway/sqs_response.h"
 
 namespace quern::harness::gateway {
@@ -44,7 +45,7 @@ sqs::FaultKind sqs_error(const consumer::Action& action) {
 void kill_caller(RunState& run, Call& call) {
     Worker& worker = *call.worker;
     run.control->kill(worker.number);
-    const bool discards = call.request && !has_committed(call);
+    const bool discards = (call.request || !call.relayed.empty()) && !has_committed(call);
     record_fault(
         run, call,
         discards ? fmt::format("is killed; its {} is discarded", describe_call(call)) : "is killed " + moment_of(call));
@@ -133,6 +134,10 @@ void fail_later_attempts(RunState& run, Call& call, const consumer::Action& acti
 
 bool is_overlap(const Call& call) { return call.hold && call.hold->match.action.kind == ActionKind::overlap; }
 
+bool is_same_place(const consumer::Event& a, const consumer::Event& b) {
+    return a.kind == b.kind && a.point == b.point && a.phase == b.phase && a.command == b.command && a.nth == b.nth;
+}
+
 bool has_work_for_others(const RunState& run) {
     if (!run.queues || !run.forwarder.is_idle() || run.anybody_busy()) return true;
     return std::ranges::any_of(
@@ -171,6 +176,10 @@ void fail_call(RunState& run, Call& call, const consumer::Action& action) {
         record_fault(run, call, "loses its connection " + moment);
         return drop(run, call);
     }
+    if (!call.relayed.empty()) {
+        record_fault(run, call, "gets an error " + moment);
+        return end_relayed_call(run, call, has_committed(call) ? RelayedEnd::cut : RelayedEnd::refused);
+    }
     const sqs::Fault fault{sqs_error(action), "This error was injected by quern-sim.", ErrorCode::ok,
                            has_committed(call) || attempt > 1 ? Outcome::unknown : Outcome::not_applied};
     record_fault(run, call, fmt::format("gets {} {}", sqs::fault_info(fault.kind).code, moment));
@@ -195,14 +204,14 @@ void notice_redeliveries(RunState& run, const Call& poll) {
         Call& held = run.calls.at(id);
         if (!is_overlap(held) || std::ranges::count(poll.leases, held.hold->message, &Lease::message) == 0) continue;
         held.hold->redelivered = true;
-        if (held.event->kind != consumer::EventKind::point) release_hold(run, held);
+        if (held.request) release_hold(run, held);
     }
 }
 
 void notice_point(RunState& run, const Call& point) {
     for (const ConnectionId id : run.calls_in(Call::Stage::held)) {
         Call& held = run.calls.at(id);
-        if (is_overlap(held) && held.hold->redelivered && held.event->point == point.event->point &&
+        if (is_overlap(held) && held.hold->redelivered && is_same_place(*held.event, *point.event) &&
             std::ranges::count(point.leases, held.hold->message, &Lease::message) > 0) {
             release_hold(run, held);
         }
@@ -234,6 +243,7 @@ void end_hold(RunState& run, Call& call) {
     if (!had_effect) run.matcher.retract(hold.match.rule);
     for (Lease* lease : hold.leases) --lease->holds;
     call.worker->active = run.now();
+    if (!call.relayed.empty()) call.worker->owes_poll = !run.has_poll(*call.worker);
     // A worker that fell silent meanwhile may have been waiting for a lock of the paused one.
     for (Worker& worker : run.workers) {
         for (Lease* lease : worker.leases) {

@@ -15,7 +15,7 @@ void recognise_retry(RunState& run, Worker& worker, SqsRequest& request);
 
 // These release the calls that `overlap` holds for this moment.
 void notice_redeliveries(RunState& run, const Call& poll);
-void notice_point(RunState& run, const Call& point);
+void notice_point(RunState& run, const Call& point);  // or a call to a dependency
 
 // Lets the held, delayed and deferred calls go on whose time has come, or all of them once the workers are stopped.
 void release_due_calls(RunState& run);

@@ -10,6 +10,7 @@
 #include "harness/gateway/faults.h"
 #include "harness/gateway/pacing.h"
 #include "harness/gateway/queues/create_queues.h"
+#include "harness/gateway/relayed_calls.h"
 #include "harness/gateway/sqs_response.h"
 #include "system/metadata/validate.h"
 
@@ -210,12 +211,19 @@ Result<void> Gateway::send_input() {
     return {};
 }
 
+Result<void> Gateway::relay(const std::vector<Dependency>& dependencies) {
+    return open_relay(*impl_->run, dependencies);
+}
+
 void Gateway::set_patience(const Patience& patience) { impl_->run->patience = patience; }
 
 Identity Gateway::command_identity() const { return impl_->identity(command_key); }
 
 Identity Gateway::worker_identity(uint32_t worker) const {
-    return impl_->identity(impl_->run->workers.at(worker - 1).access_key);
+    const Worker& state = impl_->run->workers.at(worker - 1);
+    Identity identity = impl_->identity(state.access_key);
+    identity.variables = state.variables;
+    return identity;
 }
 
 void Gateway::start_workers() {

@@ -18,6 +18,7 @@
 
 #include "harness/consumer/run_result.h"
 #include "harness/consumer/scenario.h"
+#include "harness/gateway/dependency_address.h"
 #include "system/io/env.h"
 
 namespace quern::harness::gateway {
@@ -74,8 +75,14 @@ struct Observations {
 
 // What a process needs to call the gateway. Any secret key will do.
 struct Identity {
-    std::string access_key;  // AWS_ACCESS_KEY_ID
-    std::string sim_url;     // QUERN_SIM_URL, which tells who calls a point
+    std::string access_key;                          // AWS_ACCESS_KEY_ID
+    std::string sim_url;                             // QUERN_SIM_URL, which tells who calls a point
+    std::map<std::string, std::string> variables{};  // a worker's values for those of the dependencies
+};
+
+struct Dependency {
+    std::string variable;
+    DependencyAddress address;
 };
 
 class Gateway {
@@ -96,6 +103,8 @@ public:
     Result<void> begin_run(const consumer::Scenario& scenario);
     // The rest needs a run.
     Result<void> send_input();
+    // Call this before worker_identity().
+    Result<void> relay(const std::vector<Dependency>& dependencies);
     void set_patience(const Patience& patience);
 
     // For the setup, produce and check commands, whose calls no rule applies to.

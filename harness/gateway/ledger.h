@@ -27,11 +27,12 @@ struct Lease {
     sim::SimTime ends{};
     Duration length{};  // how long a worker could count on it; zero once it is released
     Instant handed_over{};
-    std::set<std::string> points{};  // that its holder has passed with it
-    uint32_t holds = 0;              // faults that pause its holder
-    uint32_t late_heartbeats = 0;    // visibility changes that were refused after its delete
-    bool abandoned = false;          // its holder has been silent for the work limit
-    bool overtaken = false;          // and time was skipped since
+    std::set<std::string> points{};                   // that its holder has passed with it
+    std::map<std::string, uint32_t> relayed_calls{};  // how many its holder has made, by dependency and command
+    uint32_t holds = 0;                               // faults that pause its holder
+    uint32_t late_heartbeats = 0;                     // visibility changes that were refused after its delete
+    bool abandoned = false;                           // its holder has been silent for the work limit
+    bool overtaken = false;                           // and time was skipped since
 };
 
 class Ledger {

@@ -66,6 +66,8 @@ int64_t choose_batch_size(const RunState& run, const Call& poll) {
     }
     // The fixed scenarios have seed 1 and aim at the first message, whose fault a larger batch would spread.
     if (run.batches == 0 && run.scenario.seed % 2 == 1) return 1;
+    // A handler must also fail in the middle of a batch.
+    if (run.batches == 1 && run.scenario.seed % 2 == 1 && run.relay) return std::min<int64_t>(most, 3);
     Prng random(mix64(run.scenario.seed) + run.batches);
     const int64_t limit = random.chance(1, 2) ? most : std::min<int64_t>(most, 3);
     return 1 + static_cast<int64_t>(random.below(static_cast<uint64_t>(limit)));

@@ -16,6 +16,7 @@
 #include "harness/gateway/gateway.h"
 #include "harness/gateway/http_server.h"
 #include "harness/gateway/ledger.h"
+#include "harness/gateway/relay.h"
 
 namespace quern::harness::gateway {
 
@@ -48,6 +49,8 @@ struct Worker {
     std::map<std::string, Instant> polled{};       // by queue
     std::vector<Lease*> leases{};                  // that it has not settled, oldest first
     std::optional<UnmarkedCall> unmarked_call{};
+    std::map<std::string, std::string> variables{};  // that name its ports of the relay
+    std::set<std::string> background_calls{};        // to dependencies, since its last one for a message
     Lease* last_lease = nullptr;
     uint64_t served_at = 0;  // the number of the last batch that it got
 };
@@ -75,10 +78,11 @@ struct Call {
 
     ConnectionId id = 0;
     Worker* worker = nullptr;             // null: a command
-    std::optional<SqsRequest> request{};  // nothing: a point
+    std::optional<SqsRequest> request{};  // nothing: a point, or a call to a dependency
     Instant arrived{};
     Stage stage = Stage::matching;
     bool caller_gone = false;
+    std::string relayed{};  // a call to a dependency, as "COMMIT to DATABASE_URL"
 
     std::optional<consumer::Event> event{};  // nothing unless it concerns messages
     std::vector<Lease*> leases{};            // beside the event's entries, if they have receipts; unknown ones are null
@@ -174,6 +178,7 @@ struct RunState : RunContext {
     std::map<ConnectionId, Call> calls{};
     std::map<std::string, Invocation> invocations{};
     std::vector<Advance> advances{};
+    std::unique_ptr<Relay> relay{};  // null without dependencies
 
     Phase phase = Phase::setup;
     std::optional<std::vector<QueueState>> queues{};  // nothing while there is no leader

@@ -58,6 +58,7 @@ struct TestArguments {
     std::optional<std::string> state;
     std::optional<uint32_t> worker_count;
     std::optional<Duration> work_limit;
+    std::vector<std::string> dependencies;
     std::vector<std::string> rules;
     std::string replay_file;
     std::string junit_file;
@@ -95,6 +96,9 @@ Result<consumer::Scenario> test_scenario(const TestArguments& a) {
     scenario->state = a.state.value_or(scenario->state);
     scenario->workers = a.worker_count.value_or(scenario->workers);
     scenario->work_limit = a.work_limit.value_or(scenario->work_limit);
+    for (const std::string& variable : a.dependencies) {
+        if (Result<void> added = consumer::add_dependency(*scenario, variable); !added) return fail(added.error());
+    }
     if (scenario->worker.empty() || scenario->workers == 0)
         return wrong_test_usage(a.replay_file + " has no workers to start; a C++ test replays its own scenarios");
     if (a.rules.size() > consumer::scenario_rules_max)
@@ -102,6 +106,9 @@ Result<consumer::Scenario> test_scenario(const TestArguments& a) {
     for (const std::string& text : a.rules) {
         const Result<consumer::Rule> rule = consumer::parse_rule(text);
         if (!rule) return wrong_test_usage(fmt::format("--rule '{}': {}", printable(text), rule.error().detail));
+        if (rule->event == consumer::EventKind::dependency &&
+            std::ranges::count(scenario->dependencies, rule->point) == 0)
+            return wrong_test_usage(fmt::format("--rule '{}' needs --dependency {}", printable(text), rule->point));
         scenario->rules.push_back(*rule);
         scenario->name = "given-rules";
     }
@@ -118,6 +125,7 @@ std::string test_replay_command(const workers::RunLimits& limits, const std::str
     add("--command-limit", &workers::RunLimits::command);
     add("--stop-limit", &workers::RunLimits::stop);
     add("--settle-limit", &workers::RunLimits::settle);
+    if (limits.allows_remote) arguments += " --allow-remote";
     if (!limits.confirms) arguments += " --no-confirm";
     return own_command(arguments);
 }
@@ -255,6 +263,13 @@ void add_test_program_options(CLI::App& command, TestArguments& a) {
     add_command("--state", a.state,
                 "print your application's state; each run must end with the lines of a run without faults");
     add_command("--check", a.check, "check the result; if it fails, its last line of output is the reason");
+    command
+        .add_option("--dependency", a.dependencies,
+                    "also inject faults at the workers' calls to the server in this variable, such as DATABASE_URL; "
+                    "it holds HOST:PORT or a URL; may be repeated")
+        ->allow_extra_args(false)
+        ->option_text("NAME");
+    command.add_flag("--allow-remote", a.limits.allows_remote, "allow a dependency that is not on loopback");
     command
         .add_option_function<uint32_t>(
             "--workers", [&a](uint32_t count) { a.worker_count = count; }, "copies of the worker, default 2")

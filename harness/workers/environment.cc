@@ -52,7 +52,10 @@ void Environment::add_queue(const std::string& name, const std::string& url) {
 std::vector<std::string> Environment::entries(const gateway::Identity& identity, uint32_t worker) const {
     std::vector<std::string> all = {"AWS_ACCESS_KEY_ID=" + identity.access_key, "QUERN_SIM_URL=" + identity.sim_url};
     if (worker != 0) all.push_back(fmt::format("QUERN_SIM_WORKER={}", worker));
-    for (const auto& [name, value] : variables_) all.push_back(fmt::format("{}={}", name, value));
+    std::map<std::string, std::string> variables = identity.variables;
+    variables.insert(variables_.begin(), variables_.end());
+    all.reserve(all.size() + variables.size());
+    for (const auto& [name, value] : variables) all.push_back(fmt::format("{}={}", name, value));
     return all;
 }
 

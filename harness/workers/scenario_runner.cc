@@ -4,9 +4,11 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <list>
 #include <utility>
 
+#include "harness/workers/dependencies.h"
 #include "harness/workers/run_directory.h"
 #include "harness/workers/script_problem.h"
 #include "harness/workers/test_input.h"
@@ -23,6 +25,7 @@ using consumer::Status;
 
 // How late a deadline may be noticed. Exits and the gateway's progress are noticed at once.
 constexpr Duration run_tick = Duration::milliseconds(20);
+constexpr Duration dependency_start_time = Duration::seconds(3);
 constexpr size_t state_bytes_max = size_t{8} << 20U;
 constexpr uint64_t flood_bytes_min = 1024 * 1024;
 
@@ -60,7 +63,7 @@ public:
 
     Attempt attempt() {
         if (!prepare()) return {verdict_};
-        const bool ran = run_step("setup", scenario_.setup) && require(gateway_.send_input()) &&
+        const bool ran = run_step("setup", scenario_.setup) && reach_dependencies() && require(gateway_.send_input()) &&
                          run_step("produce", scenario_.produce) && run_workers();
         if (ran && gateway_.result().status == Status::passed && run_check()) run_state();
         consumer::RunResult result = gateway_.result();
@@ -119,6 +122,27 @@ private:
         for (const std::string& queue : *queues) environment_.add_queue(queue, gateway_.queue_url(queue));
         environment_.set("QUERN_SIM_DIR", directory_.scratch());
         environment_.set("QUERN_SIM_INPUT", directory_.input_file());
+        auto found = find_dependencies(scenario_.dependencies, runner_.limits_.allows_remote);
+        if (!require(found)) return false;
+        dependencies_ = std::move(*found);
+        // The environment would hide a variable such as AWS_ENDPOINT_URL_DYNAMODB from the commands.
+        for (const std::string& variable : scenario_.dependencies) {
+            if (const char* value = std::getenv(variable.c_str())) environment_.set(variable, value);
+        }
+        return dependencies_.empty() || require(gateway_.relay(dependencies_));
+    }
+
+    bool reach_dependencies() {
+        for (const auto& [variable, address] : dependencies_) {
+            const ServerProbe probe(runner_.loop_env_, address.server);
+            for (const Instant deadline = now() + dependency_start_time; !probe.succeeded();) {
+                if (now() >= deadline) {
+                    return end(Status::setup_error, fmt::format("--dependency {}: cannot connect to {} ({})", variable,
+                                                                address.server.to_string(), probe.last_error()));
+                }
+                if (!tick("connecting to " + variable, [&probe] { return probe.succeeded(); })) return false;
+            }
+        }
         return true;
     }
 
@@ -238,6 +262,7 @@ private:
     Environment environment_;
     std::list<Command> commands_;
     WorkerPool pool_;
+    std::vector<gateway::Dependency> dependencies_;
     std::string state_;
     consumer::RunResult verdict_;
 };

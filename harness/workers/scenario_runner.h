@@ -20,6 +20,7 @@ struct RunLimits {
     Duration command = Duration::seconds(30);  // for setup, produce, check, and a worker's first poll
     Duration stop = Duration::seconds(10);     // from SIGTERM to SIGKILL
     Duration settle = Duration::seconds(15);   // see GatewayOptions
+    bool allows_remote = false;                // dependencies that are not on loopback
     bool learns_work_limit = true;
     bool confirms = true;  // false: failures are reported as the fast runs found them
 };

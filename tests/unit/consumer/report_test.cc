@@ -46,7 +46,7 @@ TEST_F(ReportText, a_pass_lists_the_faults_that_fired_and_those_that_did_not) {
         if (scenario.name == "shutdown") result.fired = {false};
     };
     const std::string text = explore_with(Bug::none).to_text();
-    EXPECT_TRUE(text.starts_with("PASSED 16 scenarios in 16.0 s\nFaults that fired:\n")) << text;
+    EXPECT_TRUE(text.starts_with("PASSED 17 scenarios in 17.0 s\nFaults that fired:\n")) << text;
     QUERN_EXPECT_CONTAINS(text, "      1 kill before delete\n");
     QUERN_EXPECT_CONTAINS(text, "Faults that did not fire:\n      1 term after receive\nNot tried: overlapping");
 }

@@ -33,7 +33,8 @@ TEST(RuleText, is_printed_as_it_was_read) {
          {"on delete orders/4 delivery=1 before: kill", "on receive orders/2 delivery=1 after: expire",
           "on send invoices/1 after: drop attempts=all", "on receive before: error code=throttled attempts=all",
           "on change_visibility jobs.fifo before: error scope=entry", "on point charged orders/1 delivery=2: overlap",
-          "on point after: term", "on send before before: kill", "on receive after: fault kill a=@leader for=2s"}) {
+          "on point after: term", "on call DATABASE_URL orders/1 delivery=1 command=COMMIT nth=2 after: drop",
+          "on send before before: kill", "on receive after: fault kill a=@leader for=2s"}) {
         EXPECT_EQ(rule_from(" " + line + "  # a \"note: x").to_string(), line);
     }
     const Rule expected{EventKind::send, "", {"invoices", 1}, 0, Phase::after, {ActionKind::drop, true}};
@@ -54,6 +55,8 @@ TEST(RuleText, mistakes_are_explained) {
         {"on send delivery=1 before: kill", "no delivery="},
         {"on send after: error scope=entry", "only before"},
         {"on delete after: overlap", "not redelivered"},
+        {"on call before: kill", "'before' or 'after'"},
+        {"on call DB before: error scope=entry", "no arguments"},
         {"on point: kill", "needs a name"},
         {"on point charged after: kill", "no 'before' or 'after'"},
         {"on send after: fault", "needs a kind"},

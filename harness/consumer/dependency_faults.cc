@@ -1,0 +1,94 @@
+#include "harness/consumer/dependency_faults.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+namespace quern::harness::consumer {
+
+namespace {
+
+// Further calls are left to the seeds.
+constexpr size_t fixed_calls_max = 16;
+constexpr size_t fixed_batch_calls_max = 6;
+constexpr size_t distinct_calls_max = 100;
+
+struct CallFault {
+    std::string_view name;
+    Phase phase;
+    ActionKind action;
+    bool needs_lease;
+};
+// A kill after one call is the same as a kill before the next.
+constexpr std::array<CallFault, 6> call_faults{{{"crash-before", Phase::before, ActionKind::kill, false},
+                                                {"error-at", Phase::before, ActionKind::error, false},
+                                                {"pause-before", Phase::before, ActionKind::expire, true},
+                                                {"lost-response-of", Phase::after, ActionKind::drop, false},
+                                                {"race-at", Phase::before, ActionKind::overlap, true},
+                                                {"shutdown-at", Phase::before, ActionKind::term, true}}};
+
+// The occurrences of one call, such as the second INSERT of each message.
+using Occurrences = std::vector<const Event*>;
+
+// A fault at one of these has the effect of a fault at the next call.
+bool is_preamble(const Event& event) { return event.command == "BEGIN" || event.command == "PREPARE"; }
+
+std::vector<Occurrences> distinct_calls(const std::vector<Event>& events, bool only_in_batches) {
+    std::vector<Occurrences> calls;
+    for (const Event& event : events) {
+        if (event.kind != EventKind::dependency || event.phase != Phase::before || is_preamble(event)) continue;
+        if (only_in_batches && !event.batch) continue;
+        const auto found = std::ranges::find_if(calls, [&event](const Occurrences& call) {
+            return call[0]->point == event.point && call[0]->command == event.command && call[0]->nth == event.nth;
+        });
+        if (found != calls.end()) {
+            found->push_back(&event);
+        } else if (calls.size() < distinct_calls_max) {
+            calls.push_back({&event});
+        }
+    }
+    return calls;
+}
+
+FaultFamily call_family(const CallFault& fault, const Occurrences& call, bool is_fixed) {
+    FaultFamily family;
+    for (const Event* event : call) {
+        const EventEntry entry = event->entries.empty() ? EventEntry() : event->entries[0];
+        family.rules.push_back({EventKind::dependency, event->point, entry.message, entry.delivery, fault.phase,
+                                Action{.kind = fault.action}, event->command, event->nth});
+    }
+    if (!is_fixed) return family;
+    const Event& first = *call[0];
+    family.name = fmt::format("{}-{}", fault.name, first.point);
+    if (!first.command.empty()) family.name += "-" + first.command;
+    if (first.nth > 1) family.name += fmt::format("-{}", first.nth);
+    if (first.nth == 0) family.name += "-in-background";
+    return family;
+}
+
+}  // namespace
+
+std::vector<FaultFamily> dependency_faults(const std::vector<Event>& events) {
+    const std::vector<Occurrences> calls = distinct_calls(events, false);
+    std::vector<FaultFamily> families;
+    for (const CallFault& fault : call_faults) {
+        size_t fixed = 0;
+        for (const Occurrences& call : calls) {
+            const Event& first = *call[0];
+            if (fault.needs_lease && first.entries.empty()) continue;
+            // If a worker deletes a batch at its end, the calls for all of it count for its first message.
+            const bool is_repetition = first.batch && first.nth > 1;
+            families.push_back(call_family(fault, call, !is_repetition && ++fixed <= fixed_calls_max));
+        }
+        if (fault.action != ActionKind::error) continue;
+        const std::vector<Occurrences> in_batches = distinct_calls(events, true);
+        for (size_t i = 0; i < std::min(in_batches.size(), fixed_batch_calls_max); ++i) {
+            families.push_back(call_family(fault, in_batches[i], true));
+            families.back().name += "-in-batch";
+        }
+    }
+    return families;
+}
+
+}  // namespace quern::harness::consumer
