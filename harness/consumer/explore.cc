@@ -1,6 +1,7 @@
 #include "harness/consumer/explore.h"
 
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -24,6 +25,16 @@ constexpr size_t warnings_max = 20;
 constexpr size_t detailed_cases_max = 100;
 // Timing varies between runs of real workers, so a run that decides nothing gets more attempts.
 constexpr int undecided_attempts_max = 3;
+
+// Returns how many runs miss the saved failure less than once in a hundred times. The rate is estimated by Laplace's
+// rule of succession, because a few reruns that all failed do not prove that every run will.
+uint32_t runs_needed(const Scenario& scenario) {
+    constexpr double miss_chance_max = 0.01;
+    constexpr double runs_max = 30;
+    if (scenario.reruns == 0) return 1;
+    const double rate = (scenario.reproduced + 1.0) / (scenario.reruns + 2.0);
+    return static_cast<uint32_t>(std::min(std::ceil(std::log(miss_chance_max) / std::log(1 - rate)), runs_max));
+}
 
 const Rule* first_unfired(const Scenario& scenario, const RunResult& result) {
     const auto unfired = std::ranges::find(result.fired, false);
@@ -124,9 +135,13 @@ private:
         std::string name = scenario.name;
         if (origin == Origin::file && !path.empty()) name = std::filesystem::path(path).filename().string();
         RunResult result = run_until_decided(scenario, origin, name);
+        const uint32_t runs = origin == Origin::file && options_.replays == 1 ? runs_needed(scenario) : 1;
+        for (uint32_t run = 2; run <= runs && result.status == Status::passed; ++run)
+            result = run_until_decided(scenario, origin, fmt::format("{}, run {} of {}", name, run, runs));
         if (result.status == Status::interrupted) return result;
         Case& ran = report_.cases.emplace_back(Case{name, scenario.rules, result, now() - began, replay_command(path)});
         ran.result.events = std::vector<Event>();
+        ran.result.bodies.clear();
         for (const std::string& warning : result.warnings) {
             if (std::ranges::count(warnings_, warning) == 0 && warnings_.size() < warnings_max)
                 warnings_.push_back(warning);
@@ -179,7 +194,7 @@ private:
         base.rules.clear();
         const RunResult fault_free = run_case(base, Origin::fault_free);
         if (is_over()) return;
-        const Generator generator(std::move(base), fault_free);
+        const Generator generator(std::move(base), fault_free, options_.hangs);
         if (!generator.has_deliveries()) {
             return conclude(Status::inconclusive,
                             "no worker received a message; check that there is input in a queue that the workers poll");
@@ -210,6 +225,11 @@ private:
             ++failure.reruns;
             if (result.status == Status::failed && result.check == failure.result.check) ++failure.reproduced;
         }
+        const bool may_vary = failure.reproduced < failure.reruns || depends_on_timing(failure.scenario);
+        if (!failure_is_new_ || failure.reruns == 0 || failure.result.trace_hash != 0 || !may_vary) return;
+        failure.scenario.reproduced = failure.reproduced;
+        failure.scenario.reruns = failure.reruns;
+        save_scenario();
     }
 
     void shrink(Counterexample& failure) {

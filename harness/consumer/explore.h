@@ -17,6 +17,7 @@ struct ExploreOptions {
     std::optional<Duration> time_limit{};
     std::optional<uint64_t> seeds{};
     uint64_t first_seed = 1;
+    bool hangs = false;  // whether calls that never return are tried
 
     // Scenarios in this directory with the same worker command and test name run first, and failures are saved there.
     // Empty: nothing is read or saved.

@@ -1,6 +1,7 @@
 #include "harness/consumer/generator.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include <fmt/format.h>
@@ -14,6 +15,8 @@ namespace {
 
 constexpr size_t fixed_points_max = 8;  // further points are left to the seeds
 constexpr uint64_t random_rules_max = 4;
+// A signal cannot be aimed at a faster handler.
+constexpr Duration signalled_handling_min = Duration::milliseconds(20);
 
 struct FaultPattern {
     const char* name;
@@ -96,7 +99,7 @@ std::vector<Rule> keyed_rules(const RunResult& run, const Rule& pattern) {
     std::vector<Rule> rules;
     std::set<MessageName> keyed;
     for (const Event& event : run.events) {
-        if (event.kind != pattern.event || event.point != pattern.point) continue;
+        if (event.kind != pattern.event || event.point != pattern.point || event.by_producer) continue;
         if (event.kind != EventKind::point && event.phase != pattern.phase) continue;
         if (pattern.action.entry_only && !event.batch) continue;
         if (is_poll_rule(pattern)) return {pattern};
@@ -116,7 +119,7 @@ std::vector<Rule> keyed_rules(const RunResult& run, const Rule& pattern) {
 
 }  // namespace
 
-Generator::Generator(Scenario base, const RunResult& fault_free) : base_(std::move(base)) {
+Generator::Generator(Scenario base, const RunResult& fault_free, bool hangs) : base_(std::move(base)), hangs_(hangs) {
     for (const Event& event : fault_free.events) workers_ = std::max(workers_, event.worker);
     workers_ = std::max(workers_, base_.workers);
     for (const QueueFacts& queue : fault_free.queues) {
@@ -134,6 +137,8 @@ Generator::Generator(Scenario base, const RunResult& fault_free) : base_(std::mo
         if (std::ranges::count(fault_free.events, variable, &Event::point) == 0)
             unused_dependencies_.push_back(variable);
     }
+    add_signals(fault_free);
+    add_producer_faults(fault_free);
     size_t points = 0;
     for (const std::string& point : point_names(fault_free)) {
         const bool named = ++points <= fixed_points_max;
@@ -145,6 +150,60 @@ Generator::Generator(Scenario base, const RunResult& fault_free) : base_(std::mo
         }
     }
     for (const FaultPattern& each : other_patterns) add_family(fault_free, each.name, each.weight, rule_of(each));
+    add_optional_faults(fault_free);
+}
+
+void Generator::add_signals(const RunResult& fault_free) {
+    has_slow_handler_ = fault_free.handling >= signalled_handling_min;
+    if (!has_slow_handler_) return;
+    for (const int64_t quarters : {2, 1, 3}) {
+        const Duration delay = Duration::milliseconds(fault_free.handling.to_milliseconds() * quarters / 4);
+        for (const ActionKind kind : {ActionKind::term, ActionKind::kill}) {
+            const char* name = kind == ActionKind::term ? "shutdown-in-handler" : "crash-in-handler";
+            add_family(fault_free, quarters == 2 ? name : "", 2,
+                       {.phase = Phase::after, .action = {.kind = kind, .delay = delay}});
+        }
+    }
+}
+
+// These aim at the first send, so that a producer that starts again has sent nothing yet. Seeds do not use them.
+void Generator::add_producer_faults(const RunResult& fault_free) {
+    const auto add = [&](const char* name, Phase phase, const Action& action) {
+        const auto send = std::ranges::find_if(fault_free.events, [&action](const Event& event) {
+            return event.by_producer && !event.entries.empty() && (event.batch || !action.entry_only);
+        });
+        if (send == fault_free.events.end()) return;
+        const Rule rule{
+            .event = EventKind::send, .message = send->entries.back().message, .phase = phase, .action = action};
+        families_.push_back({name, 0, {rule}});
+    };
+    add("producer-failed-entry", Phase::before, {.kind = ActionKind::error, .entry_only = true});
+    add("producer-send-error", Phase::before, {.kind = ActionKind::error, .all_attempts = true});
+    if (base_.duplicates) add("producer-lost-response", Phase::after, {.kind = ActionKind::drop, .all_attempts = true});
+}
+
+void Generator::add_optional_faults(const RunResult& fault_free) {
+    if (base_.duplicates) {
+        // A FIFO queue would drop the copy itself.
+        const auto is_not_repeatable = [&](const Rule& rule) {
+            return is_fifo(fault_free, rule.message.queue) ||
+                   std::ranges::count(base_.messages, rule.message, &InputMessage::name) == 0;
+        };
+        std::vector<Rule> rules =
+            keyed_rules(fault_free, {.phase = Phase::after, .action = {.kind = ActionKind::duplicate}});
+        std::erase_if(rules, is_not_repeatable);
+        if (!rules.empty()) families_.insert(families_.begin(), {"repeated-input", 4, std::move(rules)});
+    }
+    if (!hangs_) return;
+    // Each costs a timeout in real time, so seeds do not use them.
+    add_family(fault_free, "hung-poll", 0, {.action = {.kind = ActionKind::hang}});
+    for (const std::string& variable : base_.dependencies) {
+        if (std::ranges::count(unused_dependencies_, variable) > 0) continue;
+        families_.push_back(
+            {"hung-" + variable,
+             0,
+             {{.event = EventKind::dependency, .point = variable, .action = {.kind = ActionKind::hang}}}});
+    }
 }
 
 void Generator::add_family(const RunResult& fault_free, std::string name, uint32_t weight, const Rule& pattern) {
@@ -155,7 +214,7 @@ void Generator::add_family(const RunResult& fault_free, std::string name, uint32
 
 bool Generator::has(EventKind kind) const {
     return std::ranges::any_of(families_, [kind](const Family& family) {
-        return family.rules[0].event == kind && !is_poll_rule(family.rules[0]);
+        return family.rules[0].event == kind && family.weight > 0 && !is_poll_rule(family.rules[0]);
     });
 }
 
@@ -170,7 +229,7 @@ std::vector<Scenario> Generator::fixed() const {
         scenario.name = family.name;
         // A poll loop that an error has ended goes unnoticed while another worker drains the queue. The first polls
         // come before any delivery, so they cost none.
-        scenario.rules.assign(is_poll_rule(rule) ? workers_ : 1, rule);
+        scenario.rules.assign(is_poll_rule(rule) && rule.action.kind == ActionKind::error ? workers_ : 1, rule);
     }
     return scenarios;
 }
@@ -206,13 +265,32 @@ std::vector<std::string> Generator::gaps() const {
     if (!has(EventKind::remove))
         gaps.emplace_back("Not tried: faults at deletes, because no worker deleted a message.");
     if (!has(EventKind::send)) gaps.emplace_back("Not tried: faults at sends, because no worker sent a message.");
-    if (!has(EventKind::point) && !base_.test.empty())
+    if (base_.test.empty()) {
+        std::ranges::move(process_gaps(), std::back_inserter(gaps));
+    } else if (!has(EventKind::point)) {
         gaps.emplace_back("Not tried: faults inside the handler, because it has no points.");
-    if (base_.dependencies.empty() && base_.test.empty())
-        gaps.emplace_back("Not tried: faults at database and HTTP calls. Name their variables with --dependency.");
+    }
+    return gaps;
+}
+
+// The faults that only `quern-sim test` has.
+std::vector<std::string> Generator::process_gaps() const {
+    std::vector<std::string> gaps;
+    gaps.reserve(unused_dependencies_.size());
     for (const std::string& variable : unused_dependencies_)
         gaps.push_back(
             fmt::format("Not tried: faults at {}, because no worker called it after its first poll.", variable));
+    if (base_.dependencies.empty())
+        gaps.emplace_back("Not tried: faults at database and HTTP calls. Name their variables with --dependency.");
+    if (!has_slow_handler_)
+        gaps.emplace_back("Not tried: signals in the middle of the handler, because it is too fast to aim at.");
+    if (!base_.duplicates) {
+        gaps.emplace_back("Not tried: an input that is sent twice. If your producers may do that, add --duplicates.");
+    } else if (std::ranges::count(families_, "repeated-input", &Family::name) == 0) {
+        gaps.emplace_back("Not tried: repeating a message of --send, which needs one for a standard queue.");
+    }
+    if (!hangs_)
+        gaps.emplace_back("Not tried: calls that hang, which find missing timeouts but take minutes. Add --hangs.");
     return gaps;
 }
 

@@ -16,7 +16,7 @@ namespace quern::harness::consumer {
 class Generator {
 public:
     // `fault_free` is the result of running `base`.
-    Generator(Scenario base, const RunResult& fault_free);
+    Generator(Scenario base, const RunResult& fault_free, bool hangs = false);
 
     // False if no worker received a message, so that faults would test nothing.
     bool has_deliveries() const;
@@ -32,9 +32,15 @@ public:
 private:
     using Family = FaultFamily;
     void add_family(const RunResult& fault_free, std::string name, uint32_t weight, const Rule& pattern);
+    void add_signals(const RunResult& fault_free);
+    void add_producer_faults(const RunResult& fault_free);
+    void add_optional_faults(const RunResult& fault_free);
+    std::vector<std::string> process_gaps() const;
     bool has(EventKind kind) const;
 
     Scenario base_;
+    bool hangs_ = false;
+    bool has_slow_handler_ = false;
     uint32_t workers_ = 1;
     uint32_t spare_deliveries_ = UINT32_MAX;
     std::string tightest_queue_;  // the one with the fewest spare deliveries

@@ -14,6 +14,8 @@ std::optional<size_t> matching_entry(const Rule& rule, const Event& event) {
     if (rule.event != EventKind::point && rule.phase != event.phase) return std::nullopt;
     if ((!rule.command.empty() && rule.command != event.command) || (rule.nth != 0 && rule.nth != event.nth))
         return std::nullopt;
+    const bool fails_call = rule.action.kind == ActionKind::drop || rule.action.kind == ActionKind::error;
+    if (event.by_producer && (!fails_call || rule.message.queue.empty())) return std::nullopt;
     if (rule.action.entry_only && !event.batch) return std::nullopt;
     // If an earlier entry failed while later ones commit, no consumer could restore the order.
     const bool only_last = rule.action.entry_only && event.kind == EventKind::send && !event.entries.empty() &&
@@ -54,6 +56,8 @@ std::optional<Match> Matcher::match(const Event& event) {
 }
 
 void Matcher::retract(size_t rule) { fired_.at(rule) = false; }
+
+void Matcher::restore(size_t rule) { fired_.at(rule) = true; }
 
 void Matcher::record(const Event& event) {
     const bool repeats = is_poll(event) || (event.kind == EventKind::dependency && event.entries.empty());

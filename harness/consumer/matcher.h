@@ -16,7 +16,7 @@ struct EventEntry {
     bool operator==(const EventEntry&) const = default;
 };
 
-// One phase of one call by a worker. Calls by the setup, produce and check commands are not events.
+// One phase of one call by a worker. Of the commands' calls, only the sends of the produce command are events.
 //  - receive, before: every poll, with one entry that has only the queue.
 //  - receive, after: only if it returned messages.
 //  - point: one entry, the oldest message that the caller holds or else the last that it received; none if neither.
@@ -30,6 +30,7 @@ struct Event {
     uint32_t worker = 0;    // counts from 1
     std::string command{};  // as in Rule
     uint32_t nth = 0;
+    bool by_producer = false;  // only drop and error apply, and only if their rule names the queue
 };
 
 struct Match {
@@ -51,6 +52,8 @@ public:
 
     // The fault could not be applied, for example because the caller hung up. The rule stays used but has not fired.
     void retract(size_t rule);
+    // A retracted fault has been applied after all.
+    void restore(size_t rule);
 
     const std::vector<Rule>& rules() const { return rules_; }
     // One flag per rule.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@ namespace quern::harness::consumer {
 namespace {
 
 constexpr size_t timeline_lines_max = 30;
+constexpr size_t body_lines_max = 5;
 constexpr size_t output_lines_max = 10;
 constexpr size_t output_line_bytes_max = 300;
 
@@ -27,6 +29,7 @@ std::string without_controls(std::string text) {
 std::string fault_label(const Rule& rule) {
     std::string action = rule.action.to_string();
     if (rule.action.kind == ActionKind::fault) action = "cluster " + action.substr(0, action.find(' ', 6));
+    if (rule.action.delay > Duration::zero()) return fmt::format("{} in the handler", action_name(rule.action.kind));
     if (rule.event == EventKind::point) return fmt::format("{} at point {}", action, rule.point);
     std::string call(event_name(rule.event));
     if (rule.event == EventKind::dependency) call = (rule.command.empty() ? call : rule.command) + " to " + rule.point;
@@ -49,15 +52,34 @@ std::string fault_lists(const std::vector<Case>& cases) {
     return list("Faults that fired", fired) + list("Faults that did not fire", unfired);
 }
 
-std::string output_tails(const RunResult& result) {
+// Shows the programs whose names begin with `prefix`.
+std::string output_tails(const RunResult& result, std::string_view prefix = "") {
     std::string text;
     for (const ProgramOutput& output : result.output) {
         std::vector<std::string_view> lines;
         for (std::string_view rest = output.text; !rest.empty();) lines.push_back(take_line(rest));
-        if (lines.empty()) continue;
+        if (lines.empty() || !output.name.starts_with(prefix)) continue;
         text += fmt::format("Last output of {}:\n", output.name);
         for (size_t i = lines.size() - std::min(lines.size(), output_lines_max); i < lines.size(); ++i)
             text += fmt::format("    {}\n", lines[i].substr(0, output_line_bytes_max));
+    }
+    return text;
+}
+
+// Shows the messages that the faults concern, or else the first ones.
+std::string body_lines(const RunResult& result) {
+    std::set<MessageName> names;
+    for (const TimelineEntry& entry : result.timeline) {
+        if (entry.kind == EntryKind::fault) names.insert(entry.messages.begin(), entry.messages.end());
+    }
+    std::string text;
+    size_t shown = 0;
+    for (const auto& [name, body] : result.bodies) {
+        if (!names.empty() && !names.contains(name) && result.bodies.size() > body_lines_max) continue;
+        if (++shown > body_lines_max) break;
+        std::string line = shortened(body, output_line_bytes_max);
+        std::ranges::replace(line, '\n', ' ');
+        text += fmt::format("Body of {}: {}\n", name.to_string(), line);
     }
     return text;
 }
@@ -75,6 +97,7 @@ std::string failure_text(const Counterexample& failure) {
     const bool is_ours = failure.result.status == Status::quern_bug;
     std::string text = fmt::format("{} {}: {}\n{}{}", is_ours ? "QUERN BUG" : "FAILED", failure.scenario.name,
                                    failure.result.reason, failure.result.details, short_timeline_text(failure));
+    text += body_lines(failure.result) + output_tails(failure.result, "worker");
     if (is_ours) text += "This is a bug in Quern, not in your consumer. Please report it with the scenario.\n";
     if (!is_ours && failure.scenario.rules.empty()) text += "It failed without any fault being injected.\n";
     text += reproduction_line(failure);

@@ -12,6 +12,7 @@
 #include "harness/consumer/words.h"
 #include "harness/plan/parse_number.h"
 #include "harness/plan/plan_values.h"
+#include "system/base/quantity.h"
 #include "system/base/telemetry/log.h"
 
 namespace quern::harness::consumer {
@@ -20,9 +21,10 @@ namespace {
 
 constexpr std::array<std::string_view, 6> event_names = {"receive",           "delete", "send",
                                                          "change_visibility", "point",  "call"};
-constexpr std::array<std::string_view, 7> action_names = {"kill", "term",  "expire", "overlap",
-                                                          "drop", "error", "fault"};
+constexpr std::array<std::string_view, 9> action_names = {"kill",  "term",  "expire", "overlap",  "drop",
+                                                          "error", "fault", "hang",   "duplicate"};
 constexpr size_t name_bytes_max = 80;
+constexpr int64_t signal_delay_ms_max = 3'600'000;
 constexpr const char* rule_form = "a rule has the form 'on EVENT [QUEUE/NUMBER] [delivery=N] before|after: ACTION'";
 
 template <typename Enum>
@@ -80,11 +82,19 @@ Result<void> read_condition(std::span<const std::string> words, Rule& rule) {
 }
 
 Result<void> read_action_argument(const std::string& word, Action& action) {
+    const bool signals = action.kind == ActionKind::kill || action.kind == ActionKind::term;
+    if (signals && word.starts_with("delay=")) {
+        const Result<int64_t> ms = parse_duration(std::string_view(word).substr(6), {1, signal_delay_ms_max});
+        if (!ms) return invalid("delay= " + ms.error().detail);
+        action.delay = Duration::milliseconds(*ms);
+        return {};
+    }
     std::vector<std::string> valid;
     if (action.kind == ActionKind::drop || action.kind == ActionKind::error) valid = {"attempts=1", "attempts=all"};
     if (action.kind == ActionKind::error)
         valid.insert(valid.end(), {"code=unavailable", "code=throttled", "scope=call", "scope=entry"});
-    if (valid.empty()) return invalid(fmt::format("{} takes no arguments", action_name(action.kind)));
+    if (valid.empty())
+        return invalid(fmt::format("{} takes no arguments{}", action_name(action.kind), signals ? " but delay=" : ""));
     if (std::ranges::count(valid, word) == 0) return invalid(unknown_word("argument", word, valid));
     if (word.starts_with("attempts=")) action.all_attempts = word == "attempts=all";
     if (word.starts_with("scope=")) action.entry_only = word == "scope=entry";
@@ -112,6 +122,11 @@ Result<void> check_can_fire(const Rule& rule) {
     const bool is_receive = rule.event == EventKind::receive;
     if (is_receive && rule.phase == Phase::before && (rule.message.number > 0 || rule.delivery > 0 || needs_lease))
         return invalid("before a receive there is no message yet; use 'after'");
+    const bool follows_delivery = is_receive && rule.phase == Phase::after;
+    if (rule.action.delay > Duration::zero() && !follows_delivery)
+        return invalid("delay= applies only after a receive");
+    if (rule.action.kind == ActionKind::duplicate && !follows_delivery && rule.event != EventKind::remove)
+        return invalid("duplicate applies only after a receive or at a delete");
     if (rule.event == EventKind::send && rule.delivery > 0) return invalid("a send has no delivery=");
     if (rule.event == EventKind::remove && rule.phase == Phase::after && rule.action.kind == ActionKind::overlap)
         return invalid("a deleted message is not redelivered; use 'before'");
@@ -134,6 +149,7 @@ std::string Action::to_string() const {
     std::string text(action_name(kind));
     if (kind == ActionKind::fault) text += " " + fault;
     if (error == ErrorKind::throttled) text += " code=throttled";
+    if (delay > Duration::zero()) text += fmt::format(" delay={}ms", delay.to_milliseconds());
     if (entry_only) text += " scope=entry";
     if (all_attempts) text += " attempts=all";
     return text;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "system/base/result.h"
+#include "system/base/time.h"
 
 namespace quern::harness::consumer {
 
@@ -36,13 +37,15 @@ enum class EventKind : uint8_t { receive, remove, send, change_visibility, point
 enum class Phase : uint8_t { before, after };
 
 enum class ActionKind : uint8_t {
-    kill,     // kill the caller, then restart it; a held request is discarded
-    term,     // ask the caller to shut down and let the call go on; restart it when it has exited
-    expire,   // hold the call until the lease has expired and the other workers have finished the available messages
-    overlap,  // hold the call until the message is redelivered (and reaches the same point), then release both
-    drop,     // close the connection
-    error,    // respond with an error
-    fault,    // start a fault of the cluster, and let the call go on
+    kill,       // kill the caller, then restart it; a held request is discarded
+    term,       // ask the caller to shut down and let the call go on; restart it when it has exited
+    expire,     // hold the call until the lease has expired and the other workers have finished the available messages
+    overlap,    // hold the call until the message is redelivered (and reaches the same point), then release both
+    drop,       // close the connection
+    error,      // respond with an error
+    fault,      // start a fault of the cluster, and let the call go on
+    hang,       // never respond; the caller must give up
+    duplicate,  // send the input message again under a new ID, and let the call go on
 };
 
 enum class ErrorKind : uint8_t { unavailable, throttled };
@@ -53,6 +56,7 @@ struct Action {
     ErrorKind error = ErrorKind::unavailable;  // error
     bool entry_only = false;                   // error: only the matching entry of a batch fails; the others commit
     std::string fault{};                       // fault: "kill a=@leader group=1 for=2s", see cluster_fault.h
+    Duration delay{};                          // kill, term: let the receive return, and send the signal so much later
 
     std::string to_string() const;
     bool operator==(const Action&) const = default;

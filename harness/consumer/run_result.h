@@ -1,6 +1,7 @@
 // What one run of a scenario showed.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ enum class Status : uint8_t {
     interrupted,   // by a signal; ends the exploration
 };
 
-enum class EntryKind : uint8_t { call, fault, process, note };
+// `resume` ends the worker's pause, which a fault began.
+enum class EntryKind : uint8_t { call, fault, process, note, resume };
 
 // Printed as "  30.41 worker 2 receives orders/4 (delivery 2)".
 struct TimelineEntry {
@@ -56,8 +58,10 @@ struct RunResult {
     std::vector<ProgramOutput> output{};
     uint64_t trace_hash = 0;  // of a deterministic run; otherwise 0
 
-    std::string details{};                // lines that follow the reason, such as the difference of two states
-    std::vector<std::string> warnings{};  // what the workers' calls have shown, whatever the verdict
+    std::string details{};                        // lines that follow the reason, such as the difference of two states
+    std::vector<std::string> warnings{};          // what the workers' calls have shown, whatever the verdict
+    std::map<MessageName, std::string> bodies{};  // shortened
+    Duration handling{};  // the real time from the first delivery to its delete; needed only from a run without rules
 };
 
 }  // namespace quern::harness::consumer

@@ -12,6 +12,7 @@
 #include "system/base/quantity.h"
 #include "system/base/telemetry/log.h"
 #include "system/base/text_encoding.h"
+#include "system/base/typed_words.h"
 #include "system/os/text_file.h"
 
 namespace quern::harness::consumer {
@@ -28,8 +29,12 @@ constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] =
 
 // A file has the oldest version that can express it, so that older programs read it if they can.
 uint32_t version_needed(const Scenario& scenario) {
-    const auto is_new = [](const Rule& rule) { return rule.event == EventKind::dependency; };
-    const bool has_new_settings = !scenario.state.empty() || !scenario.dependencies.empty();
+    const auto is_new = [](const Rule& rule) {
+        return rule.event == EventKind::dependency || rule.action.kind > ActionKind::fault ||
+               rule.action.delay > Duration::zero();
+    };
+    const bool has_new_settings =
+        !scenario.state.empty() || !scenario.dependencies.empty() || scenario.duplicates || scenario.reruns > 0;
     return has_new_settings || std::ranges::any_of(scenario.rules, is_new) ? 2 : 1;
 }
 
@@ -94,9 +99,9 @@ private:
     }
 
     Result<void> read_setting(const Words& words) {
-        const std::vector<std::string> keys = {"name",    "test",       "worker",   "setup",     "produce", "check",
-                                               "workers", "work_limit", "delivery", "seed",      "queues",  "message",
-                                               "on",      "end",        "state",    "dependency"};
+        const std::vector<std::string> keys = {
+            "name", "test",   "worker",  "setup", "produce", "check", "workers",    "work_limit", "delivery",
+            "seed", "queues", "message", "on",    "end",     "state", "dependency", "duplicates", "reproduced"};
         const std::string& key = words[0];
         if (std::ranges::count(keys, key) == 0) return invalid(unknown_word("setting", key, keys));
         if (key == "end") return invalid("end takes no value");
@@ -126,6 +131,8 @@ private:
             });
         }
         if (key == "seed") return parse_count(value).map([this](uint64_t seed) { scenario_.seed = seed; });
+        if (key == "duplicates") return parse_switch(value).map([this](bool on) { scenario_.duplicates = on; });
+        if (key == "reproduced") return read_rate(value);
         if (key == "delivery") {
             if (value != "serial" && value != "concurrent") return invalid("must be serial or concurrent");
             scenario_.delivery = value == "serial" ? Delivery::serial : Delivery::concurrent;
@@ -134,6 +141,15 @@ private:
         for (const auto& [name, member] : text_settings) {
             if (key == name) scenario_.*member = value;
         }
+        return {};
+    }
+
+    Result<void> read_rate(std::string_view value) {
+        const size_t slash = value.find('/');
+        if (slash == value.npos || !parse_number(value.substr(0, slash), scenario_.reproduced) ||
+            !parse_number(value.substr(slash + 1), scenario_.reruns) || scenario_.reruns == 0 ||
+            scenario_.reproduced > scenario_.reruns)
+            return invalid("must be a rate such as 3/5");
         return {};
     }
 
@@ -159,6 +175,13 @@ Result<void> add_dependency(Scenario& scenario, const std::string& variable) {
     return {};
 }
 
+bool depends_on_timing(const Scenario& scenario) {
+    const auto races = [](const Rule& rule) {
+        return rule.action.kind == ActionKind::overlap || rule.action.delay > Duration::zero();
+    };
+    return scenario.delivery == Delivery::concurrent || std::ranges::any_of(scenario.rules, races);
+}
+
 std::string scenario_text(const Scenario& scenario) {
     std::string text = fmt::format("{} {}\n", scenario_magic, version_needed(scenario));
     for (const auto& [name, member] : text_settings) {
@@ -173,6 +196,8 @@ std::string scenario_text(const Scenario& scenario) {
     if (scenario.workers > 0) text += fmt::format("workers {}\n", scenario.workers);
     text += fmt::format("work_limit {}\ndelivery {}\nseed {}\n", typed_duration(scenario.work_limit.to_milliseconds()),
                         scenario.delivery == Delivery::serial ? "serial" : "concurrent", scenario.seed);
+    if (scenario.duplicates) text += "duplicates on\n";
+    if (scenario.reruns > 0) text += fmt::format("reproduced {}/{}\n", scenario.reproduced, scenario.reruns);
     for (std::string_view rest = scenario.queues; !rest.empty();) {
         const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
         text += fmt::format("queues {}\n", quote_word(line));

@@ -44,12 +44,19 @@ struct Scenario {
     Delivery delivery = Delivery::serial;
     uint64_t seed = 1;  // for the cluster, batch sizes and the order of threads
     std::vector<Rule> rules{};
+    bool duplicates = false;  // the workers must cope with an input that is sent twice
+    // How many of so many reruns failed, if a failure depends on timing.
+    uint32_t reproduced = 0;
+    uint32_t reruns = 0;
 
     bool operator==(const Scenario&) const = default;
 };
 
 // An error's detail is a whole message.
 Result<void> add_dependency(Scenario& scenario, const std::string& variable);
+
+// True if the outcome may depend on how the workers are scheduled.
+bool depends_on_timing(const Scenario& scenario);
 
 std::string scenario_text(const Scenario& scenario);
 

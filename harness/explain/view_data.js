@@ -4,7 +4,12 @@ export const element = id => document.getElementById(id);
 export const data = JSON.parse(element("data").textContent);
 export const lane_of = new Map(data.lanes.map((lane, i) => [lane.name, i]));
 
-export const seconds = (us, digits = 3) => `${(us / 1e6).toFixed(digits)} s`;
+// A consumer's chart draws long times without events short, so its places are not its times.
+export const gaps = data.consumer?.gaps ?? [];
+const time_at = us => gaps.reduce((time, { from, until, hidden }) =>
+    time + hidden * Math.max(0, Math.min(1, (us - from) / (until - from))), us);
+
+export const seconds = (us, digits = 3) => `${(time_at(us) / 1e6).toFixed(digits)} s`;
 export const counted = (n, noun) => `${n.toLocaleString("en-US")} ${noun}${n === 1 ? "" : "s"}`;
 export const in_words = name => name[0].toUpperCase() + name.slice(1).replaceAll("_", " ");
 

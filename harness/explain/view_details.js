@@ -123,7 +123,7 @@ export function open_message(message, violation) {
     const story = h("ol.story", ...entries.sort((a, b) => a.at - b.at).map(item));
     story.addEventListener("click", event => mark_current(story, event.target.closest("button")));
     present({ thing: violation, message }, `Story of message ${message.name}`,
-        violation && h("p.alarm", violation.text), story,
+        violation && h("p.alarm", violation.text), message.body && h("pre", message.body), story,
         context.length > context_max &&
             h("p.soft", `Other events not listed: ${context.length - context_max}`),
         folded("Operations in full", message.steps.map(step => data.operations[step.operation].text).join("\n\n")));
@@ -155,7 +155,10 @@ function open_consumer_run() {
     const [failure] = data.violations;
     show_interval(0, data.end);
     present({ thing: failure }, "What happened", h("p.alarm", failure.text),
+        data.consumer.details && h("pre", data.consumer.details),
         h("ol.story", ...data.operations.map(consumer_entry).map(item)),
+        ...data.messages.filter(message => message.body).slice(0, context_max)
+            .flatMap(({ name, body }) => [h("h3", `Body of ${name}`), h("pre", body)]),
         data.consumer.replay && h("pre", data.consumer.replay),
         ...data.consumer.output.map(({ name, text }) => folded(`Output of ${name}`, text)),
         folded("Scenario", data.plan));

@@ -1,6 +1,6 @@
 // Draws the timeline on the canvas.
-import { ARRIVES, data, element, fault_class, fault_name, flight, FROM, KIND, lane_of, packet_class, seconds, SENT, TO,
-    violation_name } from "view_data.js";
+import { ARRIVES, data, element, fault_class, fault_name, flight, FROM, gaps, KIND, lane_of, packet_class, seconds,
+    SENT, TO, violation_name } from "view_data.js";
 import { arrows, fault_height, fault_top, faults_bottom, lane_height, left, matches, message_rows, overlaps,
     pinned_bottom, redraw, row_height, rows_top, ruler_height, us_per_pixel, view, x_of, y_of } from "view_layout.js";
 
@@ -61,6 +61,13 @@ function draw_band(colour, lane, interval, alpha) {
     if (!overlaps(interval)) return;
     const [x, wide] = extent(interval), tall = lane_height(lane) - 4;
     box(colour, x, y_of(lane) - tall / 2, wide, tall, alpha);
+}
+function draw_gaps() {
+    for (const gap of gaps.filter(overlaps)) {
+        const [x, wide] = extent(gap), length = `${((gap.until - gap.from + gap.hidden) / 1e6).toFixed(1)} s`;
+        box("line", x, 0, wide, view.height, 0.45);
+        [`${length}, not to scale`, length].some(text => label("soft", text, x + 5, view.height - 12, wide - 8));
+    }
 }
 function draw_bands() {
     for (const fault of data.faults) {
@@ -176,6 +183,7 @@ function draw_ruler(taken) {
     const unit = [2, 5, 10].map(n => n * ten).find(n => n >= least);
     const digits = Math.max(0, 6 - Math.floor(Math.log10(unit)));
     for (let t = Math.ceil(Math.max(0, view.from) / unit) * unit; t <= view.until; t += unit) {
+        if (gaps.some(gap => t > gap.from && t < gap.until)) continue;
         if (!is_free(taken, x_of(t), pen.measureText(seconds(t, digits)).width + 6)) continue;
         box("line", Math.round(x_of(t)), 6, 1, ruler_height - 6);
         label("soft", seconds(t, digits), x_of(t) + 4, 13, view.width - x_of(t) - 6);
@@ -206,6 +214,7 @@ export function draw() {
     view.pending = false;
     box("paper", 0, 0, view.width, view.height);
     data.lanes.forEach((_, lane) => box("line", left, y_of(lane), view.width, 1));
+    draw_gaps();
     draw_bands();
     draw_arrows();
     draw_leaders();

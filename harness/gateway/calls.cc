@@ -36,6 +36,8 @@ void describe_event(RunState& run, Call& call, Invocation& invocation) {
     event.kind = *request.event;
     event.batch = request.is_batch;
     event.worker = call.worker == nullptr ? 0 : call.worker->number;
+    event.by_producer =
+        call.worker == nullptr && event.kind == consumer::EventKind::send && run.phase == RunState::Phase::produce;
     if (event.kind == consumer::EventKind::receive) {
         event.entries = {event_entry(nullptr, request.queue)};
         call.must_ask = invocation.batch_size != 0 || request.poll.has_attempt_id;
@@ -94,6 +96,8 @@ void note_work(RunState& run, Call& call) {
         }
         lease->abandoned = lease->overtaken = false;
         if (!releases && call.event->kind != consumer::EventKind::remove) continue;
+        if (lease == run.first_lease && run.result.handling == Duration::zero())
+            run.result.handling = run.now() - lease->handed_over;
         for (Worker& holder : run.workers) std::erase(holder.leases, lease);
     }
 }
@@ -137,6 +141,7 @@ void hand_over_leases(RunState& run, const Call& call) {
         if (lease->delivery == 1 && (run.batches == 1 || run.is_waiting())) run.restart_wait();
         worker.leases.push_back(lease);
         worker.last_lease = lease;
+        if (run.first_lease == nullptr) run.first_lease = lease;
     }
 }
 
@@ -198,7 +203,8 @@ void begin_call(RunState& run, ConnectionId id, Worker* worker, SqsRequest reque
     Invocation& invocation = invocation_id.empty() ? unnamed : run.invocations[invocation_id];
     describe_event(run, call, invocation);
     if (call.event->kind == consumer::EventKind::send) note_send(run, call);
-    if (worker == nullptr) return proceed(run, call);
+    if (call.event->by_producer && invocation.fault) return fail_call(run, call, *invocation.fault);
+    if (worker == nullptr) return match_and_proceed(run, call);
     worker->retries_due.erase(invocation_id);
     call.is_poll() ? note_poll(run, call) : note_work(run, call);
     if (invocation.fault && run.phase == RunState::Phase::work) return fail_call(run, call, *invocation.fault);
@@ -230,7 +236,7 @@ void begin_point(RunState& run, ConnectionId id, Worker& worker, const std::stri
 
 void match_and_proceed(RunState& run, Call& call) {
     call.stage = Call::Stage::matching;
-    const bool applies = call.worker != nullptr && run.phase == RunState::Phase::work;
+    const bool applies = call.event->by_producer || (call.worker != nullptr && run.phase == RunState::Phase::work);
     const std::optional<consumer::Match> match = applies ? run.matcher.match(*call.event) : std::nullopt;
     match ? apply_fault(run, call, *match) : proceed(run, call);
 }
@@ -282,7 +288,7 @@ void drop(RunState& run, Call& call) {
 void abandon_call(RunState& run, Call& call) {
     const ConnectionId id = call.id;
     run.server.close(id);
-    if (call.hold) end_hold(run, call);
+    notice_hang_up(run, call);
     if (!call.relayed.empty()) return end_relayed_call(run, call, RelayedEnd::cut);
     call.caller_gone = true;
     if (call.stage != Call::Stage::forwarded) run.calls.erase(id);

@@ -26,6 +26,8 @@ http::Response add_rules(RunState& run, const std::string& text) {
     for (const consumer::Rule& rule : *rules) {
         if (rule.event == consumer::EventKind::dependency)
             return http::plain(400, rule.to_string() + ": serve relays no dependencies; use quern-sim test");
+        if (rule.action.kind == consumer::ActionKind::duplicate)
+            return http::plain(400, rule.to_string() + ": serve has no input to repeat; send the message twice");
         if (rule.action.kind != consumer::ActionKind::kill && rule.action.kind != consumer::ActionKind::term) continue;
         return http::plain(400, rule.to_string() + ": serve has no processes to signal; use drop, or quern-sim test");
     }

@@ -9,6 +9,7 @@
 #include "harness/gateway/calls.h"
 #include "harness/gateway/relayed_calls.h"
 #include "harness/gateway/sqs_response.h"
+#include "system/base/duration_text.h"
 
 namespace quern::harness::gateway {
 
@@ -21,12 +22,16 @@ constexpr Duration hold_time_max = Duration::seconds(10);
 constexpr Duration signal_head_start = Duration::milliseconds(50);
 // The cluster's time lags behind the simulator's by the uncertainty of its clocks.
 constexpr Duration lease_margin = Duration::milliseconds(500);
+// In settle limits. By default that is longer than the 60 s after which boto3 gives up.
+constexpr int64_t hang_settle_limits = 5;
 // A worker's own retries look like its client's, and must get through in the end. AsyncAws makes four attempts in 7 s.
 constexpr int64_t unmarked_attempts_max = 5;
 constexpr Duration unmarked_retry_time_max = Duration::seconds(10);
 
-void record_fault(RunState& run, const Call& call, std::string text) {
-    run.record(call.worker, consumer::EntryKind::fault, std::move(text), messages_of(call));
+std::string subject_of(const Call& call) { return call.event->by_producer ? "the producer " : ""; }
+
+void record_fault(RunState& run, const Call& call, const std::string& text) {
+    run.record(call.worker, consumer::EntryKind::fault, subject_of(call) + text, messages_of(call));
 }
 
 bool has_committed(const Call& call) { return call.event->phase == consumer::Phase::after; }
@@ -53,12 +58,80 @@ void kill_caller(RunState& run, Call& call) {
     forget_process(run, worker);
 }
 
-void terminate_caller(RunState& run, Call& call) {
-    if (call.worker->state != Worker::State::stopping) run.control->terminate(call.worker->number);
-    call.worker->state = Worker::State::stopping;
+void terminate_worker(RunState& run, Worker& worker) {
+    if (worker.state != Worker::State::stopping) run.control->terminate(worker.number);
+    worker.state = Worker::State::stopping;
+}
+
+void terminate_caller(RunState& run, Call& call, const consumer::Match& match) {
+    terminate_worker(run, *call.worker);
+    call.rule = match.rule;
     record_fault(run, call, "gets SIGTERM " + moment_of(call));
     call.stage = Call::Stage::delayed;
     call.delayed_until = run.now() + signal_head_start;
+}
+
+// The rule counts as fired only when the signal meets the handler.
+void schedule_signal(RunState& run, Call& call, const consumer::Match& match) {
+    run.matcher.retract(match.rule);
+    run.signals.push_back({match, call.worker, call.leases.at(match.entry), run.now() + match.action.delay});
+    proceed(run, call);
+}
+
+void send_signal(RunState& run, const DueSignal& signal) {
+    Worker& worker = *signal.worker;
+    if (run.phase != RunState::Phase::work || std::ranges::count(worker.leases, signal.lease) == 0) return;
+    const bool kills = signal.match.action.kind == ActionKind::kill;
+    const consumer::MessageName& name = signal.lease->message->name;
+    run.matcher.restore(signal.match.rule);
+    run.note_fault();
+    run.record(&worker, consumer::EntryKind::fault,
+               fmt::format("{} while it works on {}", kills ? "is killed" : "gets SIGTERM", name.to_string()), {name});
+    if (!kills) return terminate_worker(run, worker);
+    run.control->kill(worker.number);
+    worker.state = Worker::State::killed;
+    forget_process(run, worker);
+}
+
+void begin_hang(RunState& run, Call& call) {
+    record_fault(run, call, "gets no response " + moment_of(call));
+    call.stage = Call::Stage::hung;
+    call.delayed_until = run.now() + run.settle_limit() * hang_settle_limits;
+}
+
+// A worker that has polled since may have given up on the call without closing its connection.
+void end_overdue_hang(RunState& run, Call& call) {
+    const Duration limit = run.settle_limit() * hang_settle_limits;
+    const bool moved_on = std::ranges::any_of(
+        call.worker->polled, [&](const auto& polled) { return polled.second > call.delayed_until - limit / 2; });
+    if (!moved_on && run.control != nullptr && !run.finished) {
+        run.conclude(consumer::Status::failed,
+                     fmt::format("worker {} waited {} for the response to its {}; give its client a timeout",
+                                 call.worker->number, typed_duration(limit.to_milliseconds()), describe_call(call)));
+        run.result.check = hang_check;
+    }
+    run.note_fault();
+    drop(run, call);
+}
+
+void repeat_input(RunState& run, Call& call, const consumer::Match& match) {
+    const std::vector<consumer::InputMessage>& inputs = run.scenario.messages;
+    const auto input =
+        std::ranges::find(inputs, call.event->entries.at(match.entry).message, &consumer::InputMessage::name);
+    std::optional<queue::MessageId> id;
+    if (input != inputs.end()) {
+        if (const auto sent = run.cluster->send(input->name.queue, input->body, input->group)) id = *sent;
+    }
+    if (!id) {
+        run.matcher.retract(match.rule);
+        return proceed(run, call);
+    }
+    const consumer::MessageName copy = run.ledger.next_name(input->name.queue);
+    run.ledger.add_input(copy, *id);
+    run.note_body(copy, input->body);
+    run.record(nullptr, consumer::EntryKind::fault,
+               fmt::format("{} is sent again, as {}", input->name.to_string(), copy.to_string()), {input->name, copy});
+    proceed(run, call);
 }
 
 // The whole worker counts as paused: its other leases run out too, and its heartbeats wait.
@@ -91,7 +164,7 @@ void begin_hold(RunState& run, Call& call, const consumer::Match& match) {
 }
 
 void release_hold(RunState& run, Call& call) {
-    record_fault(run, call, "resumes");
+    run.record(call.worker, consumer::EntryKind::resume, "resumes", messages_of(call));
     end_hold(run, call);
     proceed(run, call);
 }
@@ -106,8 +179,10 @@ void fail_batch_entry(RunState& run, Call& call, const consumer::Match& match) {
     if (call.response) {
         call.response = with_failed_entries(request, *call.response, call.failed_entries, call.entry_failure);
     }
-    run.record(call.worker, consumer::EntryKind::fault,
-               fmt::format("gets a failed entry for {} in its {}", list_messages(names), request.action), names);
+    run.record(
+        call.worker, consumer::EntryKind::fault,
+        fmt::format("{}gets a failed entry for {} in its {}", subject_of(call), list_messages(names), request.action),
+        names);
     proceed(run, call);
 }
 
@@ -125,6 +200,7 @@ void start_cluster_fault(RunState& run, Call& call, const consumer::Match& match
 void fail_later_attempts(RunState& run, Call& call, const consumer::Action& action) {
     SqsRequest& request = *call.request;
     if (request.invocation.empty()) {
+        if (call.worker == nullptr) return;
         request.invocation = fmt::format("unmarked call of worker {}", call.worker->number);
         call.worker->unmarked_call = UnmarkedCall{request.digest, request.invocation, run.now()};
         run.invocations[request.invocation] = {.sent = call.event->entries};
@@ -154,12 +230,16 @@ bool is_hold_over(const RunState& run, const Hold& hold) {
 
 void apply_fault(RunState& run, Call& call, const consumer::Match& match) {
     run.note_fault();
+    run.observed.producer_faults += call.event->by_producer ? 1 : 0;
+    if (match.action.delay > Duration::zero()) return schedule_signal(run, call, match);
     switch (match.action.kind) {
         case ActionKind::kill: return kill_caller(run, call);
-        case ActionKind::term: return terminate_caller(run, call);
+        case ActionKind::term: return terminate_caller(run, call, match);
         case ActionKind::expire:
         case ActionKind::overlap: return begin_hold(run, call, match);
         case ActionKind::fault: return start_cluster_fault(run, call, match);
+        case ActionKind::hang: return begin_hang(run, call);
+        case ActionKind::duplicate: return repeat_input(run, call, match);
         case ActionKind::drop:
         case ActionKind::error: break;
     }
@@ -228,6 +308,15 @@ void release_due_calls(RunState& run) {
         Call* call = run.find_call(id, Call::Stage::delayed);
         if (call != nullptr && run.now() >= call->delayed_until) proceed(run, *call);
     }
+    for (const ConnectionId id : run.calls_in(Call::Stage::hung)) {
+        Call* call = run.find_call(id, Call::Stage::hung);
+        if (call != nullptr && (all || run.now() >= call->delayed_until)) end_overdue_hang(run, *call);
+    }
+    std::erase_if(run.signals, [&run](const DueSignal& signal) {
+        if (run.now() < signal.due) return false;
+        send_signal(run, signal);
+        return true;
+    });
     const auto is_paused = [](const Lease* lease) { return lease != nullptr && lease->holds > 0; };
     for (const ConnectionId id : run.calls_in(Call::Stage::deferred)) {
         Call* call = run.find_call(id, Call::Stage::deferred);
@@ -253,6 +342,18 @@ void end_hold(RunState& run, Call& call) {
         }
     }
     run.note_fault();
+}
+
+void notice_hang_up(RunState& run, Call& call) {
+    if (call.hold) end_hold(run, call);
+    // SIGTERM was aimed at a worker that has a message, and this one has cancelled its poll.
+    if (call.stage == Call::Stage::delayed && call.is_poll() && has_committed(call)) run.matcher.retract(call.rule);
+    if (call.stage != Call::Stage::hung) return;
+    run.record(call.worker, consumer::EntryKind::resume, "gives up on its " + describe_call(call), messages_of(call));
+    run.note_fault();
+    run.last_activity = call.worker->active = run.now();
+    call.worker->owes_poll = !run.has_poll(*call.worker, &call);
+    call.worker->last_call_failed = true;
 }
 
 void forget_process(RunState& run, Worker& worker) {

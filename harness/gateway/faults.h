@@ -18,9 +18,13 @@ void notice_redeliveries(RunState& run, const Call& poll);
 void notice_point(RunState& run, const Call& point);  // or a call to a dependency
 
 // Lets the held, delayed and deferred calls go on whose time has come, or all of them once the workers are stopped.
+// Also sends the signals that are due.
 void release_due_calls(RunState& run);
 // Ends the hold without continuing the call. The rule is retracted if the hold has not had its effect.
 void end_hold(RunState& run, Call& call);
+
+// Ends the fault that keeps a call waiting, because its caller has gone.
+void notice_hang_up(RunState& run, Call& call);
 
 // Ends the calls of a worker whose process is gone, and forgets what it was doing.
 void forget_process(RunState& run, Worker& worker);

@@ -206,6 +206,7 @@ Result<void> Gateway::send_input() {
                         fmt::format("cannot send {}: {}", message.name.to_string(), id.error().to_string()));
         }
         run.ledger.add_input(message.name, *id);
+        run.note_body(message.name, message.body);
         run.input_queues.insert(message.name.queue);
     }
     return {};

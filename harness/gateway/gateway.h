@@ -25,6 +25,8 @@ namespace quern::harness::gateway {
 
 // RunResult::check of a run whose workers have stopped making progress.
 constexpr std::string_view stuck_check = "stuck message";
+// And of one with a worker that waited too long for a response.
+constexpr std::string_view hang_check = "hung call";
 
 // Workers count from 1. No function may call back into the gateway, except for worker_identity().
 class WorkerControl {
@@ -67,6 +69,8 @@ struct Observations {
     bool still_silent = false;     // the run is inconclusive, because such a silence did not end
     bool sent_after_stop = false;  // the run is inconclusive, because a worker had more to send
     bool stopped_polling = false;  // this is why the run has failed
+    uint32_t producer_faults = 0;
+    uint32_t produced = 0;  // messages that the produce command has sent
     // The longest stretch of time that was skipped for each message.
     std::map<consumer::MessageName, Duration> skips{};
     // These were dead-lettered or not deleted, after a lease that was not released.
@@ -107,7 +111,7 @@ public:
     Result<void> relay(const std::vector<Dependency>& dependencies);
     void set_patience(const Patience& patience);
 
-    // For the setup, produce and check commands, whose calls no rule applies to.
+    // For the setup, produce and check commands, of which only the second gets faults.
     Identity command_identity() const;
     // Changes with every exit, so that the requests of a dead process are recognised. Ask at each start.
     Identity worker_identity(uint32_t worker) const;

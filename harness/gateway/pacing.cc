@@ -24,7 +24,9 @@ constexpr Duration poll_extension = Duration::seconds(5);
 // Waiting polls count as polling now.
 void update_workers(RunState& run) {
     for (const auto& [id, call] : run.calls) {
-        if (call.worker == nullptr || !call.is_poll() || call.caller_gone || call.hold) continue;
+        if (call.worker == nullptr || !call.is_poll() || call.caller_gone || call.hold ||
+            call.stage == Call::Stage::hung)
+            continue;
         call.worker->polled[call.request->queue] = run.now();
     }
     for (Worker& worker : run.workers) {

@@ -69,7 +69,8 @@ public:
         if (found == run_.calls.end()) return run_.relay->pass(link);
         Call& call = found->second;
         // In an unknown protocol the client may expect no response, and must not lose its request.
-        if (call.event && !call.event->command.empty()) return abandon_call(run_, call);
+        if (call.stage == Call::Stage::hung || (call.event && !call.event->command.empty()))
+            return abandon_call(run_, call);
         if (call.hold) end_hold(run_, call);
         end_relayed_call(run_, call, RelayedEnd::passed);
     }

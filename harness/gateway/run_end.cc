@@ -153,7 +153,7 @@ void judge_unpolled_queue(RunState& run, const QueueState& queue) {
 
 void judge_standstill(RunState& run) {
     if (run.queues && !run.is_waiting()) judge_deliveries(run);
-    if (run.queues && run.calls_in(Call::Stage::held).empty()) {
+    if (run.queues && run.calls_in(Call::Stage::held).empty() && run.calls_in(Call::Stage::hung).empty()) {
         const bool is_quiet = !run.anybody_busy() && run.now() - run.last_activity >= run.silence_limit();
         for (const QueueState& queue : *run.queues) {
             if (!queue.receivable || !run.must_drain(queue.name) || was_polled_lately(run, queue.name)) continue;

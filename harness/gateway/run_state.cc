@@ -2,11 +2,15 @@
 
 #include <algorithm>
 
+#include "harness/consumer/words.h"
+
 namespace quern::harness::gateway {
 
 namespace {
 
 constexpr size_t timeline_entries_max = 20'000;
+constexpr size_t kept_bodies_max = 1000;
+constexpr size_t kept_body_bytes_max = 2000;
 
 }  // namespace
 
@@ -83,6 +87,10 @@ void RunState::record(const Worker* worker, consumer::EntryKind kind, std::strin
     if (result.timeline.size() >= timeline_entries_max && kind != consumer::EntryKind::fault) return;
     const Duration at = phase < Phase::work ? Duration::zero() : simulated_now() - work_began;
     result.timeline.push_back({at, worker == nullptr ? 0 : worker->number, kind, std::move(text), std::move(messages)});
+}
+
+void RunState::note_body(const consumer::MessageName& name, std::string_view body) {
+    if (result.bodies.size() < kept_bodies_max) result.bodies[name] = consumer::shortened(body, kept_body_bytes_max);
 }
 
 void RunState::restart_wait() {

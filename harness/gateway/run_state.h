@@ -65,12 +65,13 @@ struct Hold {
     bool redelivered = false;
 };
 
-// (deferred →) matching → (held | delayed →) (waiting ⇄) forwarded → matching → (held | delayed →) responded
+// (deferred →) matching → (held | hung | delayed →) (waiting ⇄) forwarded → matching → (held | delayed →) responded
 struct Call {
     enum class Stage : uint8_t {
         matching,   // the rules are being applied to it
         deferred,   // it would extend the lease of a paused worker
         held,       // by expire or overlap
+        hung,       // by hang
         delayed,    // so that SIGTERM arrives first
         waiting,    // a poll that is not being served
         forwarded,  // to the cluster
@@ -90,11 +91,20 @@ struct Call {
 
     bool must_ask = false;  // a poll that may get messages although the queue has none ready
     std::optional<Hold> hold{};
-    Instant delayed_until{};
+    Instant delayed_until{};  // also the end of a hang
+    size_t rule = 0;          // that delays it
     std::vector<std::string> failed_entries{};
     sqs::FaultKind entry_failure = sqs::FaultKind::service_unavailable;
 
     bool is_poll() const { return event && event->kind == consumer::EventKind::receive; }
+};
+
+// A signal that is aimed at the middle of a handler.
+struct DueSignal {
+    consumer::Match match{};
+    Worker* worker = nullptr;
+    Lease* lease = nullptr;
+    Instant due{};
 };
 
 // What the attempts of one SDK call share, until one of them succeeds.
@@ -159,6 +169,7 @@ struct RunState : RunContext {
 
     void record(const Worker* worker, consumer::EntryKind kind, std::string text,
                 std::vector<consumer::MessageName> messages = {});
+    void note_body(const consumer::MessageName& name, std::string_view body);
     // True while leases must pass in real time; see Patience.
     bool is_waiting() const { return wait_ends && now() < *wait_ends; }
     void restart_wait();
@@ -178,6 +189,7 @@ struct RunState : RunContext {
     std::map<ConnectionId, Call> calls{};
     std::map<std::string, Invocation> invocations{};
     std::vector<Advance> advances{};
+    std::vector<DueSignal> signals{};
     std::unique_ptr<Relay> relay{};  // null without dependencies
 
     Phase phase = Phase::setup;
@@ -185,6 +197,7 @@ struct RunState : RunContext {
     std::set<std::string> input_queues{};
     uint64_t messages_left = 0;  // in the queues that must drain
     uint64_t batches = 0;
+    const Lease* first_lease = nullptr;
     bool anybody_polled = false;
     bool finished = false;
 

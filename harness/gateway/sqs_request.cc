@@ -80,7 +80,8 @@ void append_form_fields(const sqs::Parameter& parameter, const std::string& pref
 
 SqsRequest::Entry read_entry(const std::string& member, const sqs::Parameter& entry) {
     const auto text = [&entry](std::string_view name) { return parameter_text(entry, name).value_or(""); };
-    return {member, text("Id"), text("ReceiptHandle"), sqs::parse_integer(text("VisibilityTimeout"))};
+    return {member, text("Id"), text("ReceiptHandle"), sqs::parse_integer(text("VisibilityTimeout")),
+            text("MessageBody")};
 }
 
 }  // namespace

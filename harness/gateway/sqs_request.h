@@ -20,6 +20,7 @@ public:
         std::string id{};
         std::string receipt{};
         std::optional<int64_t> visibility_s{};
+        std::string body{};
     };
     struct Poll {
         int64_t messages_max = 1;

@@ -60,6 +60,7 @@ struct TestArguments {
     std::optional<Duration> work_limit;
     std::vector<std::string> dependencies;
     std::vector<std::string> rules;
+    bool duplicates = false;
     std::string replay_file;
     std::string junit_file;
     consumer::ExploreOptions explore;
@@ -94,6 +95,7 @@ Result<consumer::Scenario> test_scenario(const TestArguments& a) {
     scenario->produce = a.produce.value_or(scenario->produce);
     scenario->check = a.check.value_or(scenario->check);
     scenario->state = a.state.value_or(scenario->state);
+    scenario->duplicates |= a.duplicates;
     scenario->workers = a.worker_count.value_or(scenario->workers);
     scenario->work_limit = a.work_limit.value_or(scenario->work_limit);
     for (const std::string& variable : a.dependencies) {
@@ -323,6 +325,9 @@ void add_test_command(CLI::App& app, Command& chosen, std::vector<std::string> w
     const std::vector<CLI::Option*> input = add_test_input_options(*command, a->input);
     add_test_program_options(*command, *a);
     add_test_search_options(*command, a->explore);
+    command->add_flag("--duplicates", a->duplicates, "also send an input twice, as a producer that retries does");
+    command->add_flag("--hangs", a->explore.hangs,
+                      "also leave calls unanswered; each takes the worker's timeout in real time");
     CLI::Option* rule = command->add_option("--rule", a->rules,
                                             "run only a scenario with this rule, such as 'on delete orders/1 before: "
                                             "kill'; may be repeated");

@@ -36,6 +36,11 @@ void Faults::at(Life& life, consumer::Event event, Next next) {
     release_overlaps(event);
     const std::optional<consumer::Match> match = matcher_.match(event);
     if (!match) return next(std::nullopt);
+    // Only `quern-sim test` can delay a signal.
+    if (match->action.delay > Duration::zero()) {
+        retract(match->rule);
+        return next(std::nullopt);
+    }
     log_.fired(match->rule, true);
     quiet_from_ = std::max(quiet_from_, world_.now());
     switch (match->action.kind) {
@@ -49,6 +54,8 @@ void Faults::at(Life& life, consumer::Event event, Next next) {
         case ActionKind::drop:
         case ActionKind::error: return refuse(life, event, *match, std::move(next));
         case ActionKind::fault: start_cluster_fault(event, *match); break;
+        case ActionKind::hang:
+        case ActionKind::duplicate: retract(match->rule); break;
     }
     if (life.alive) next(std::nullopt);
 }
@@ -169,7 +176,7 @@ void Faults::release_overlaps(const consumer::Event& event) {
 void Faults::release(const Hold& hold) {
     quiet_from_ = std::max(quiet_from_, world_.now());
     if (!hold.life->alive) return;
-    timeline_.add(hold.life->worker, EntryKind::fault, "resumes after its lease has expired", hold.event.entries);
+    timeline_.add(hold.life->worker, EntryKind::resume, "resumes after its lease has expired", hold.event.entries);
     workers_.resume(*hold.life);
 }
 

@@ -40,6 +40,7 @@ consumer::Scenario without_faults(consumer::Scenario scenario) {
     scenario.rules.clear();
     scenario.delivery = consumer::Delivery::serial;
     scenario.seed = 1;
+    scenario.reproduced = scenario.reruns = 0;
     return scenario;
 }
 
@@ -51,7 +52,7 @@ consumer::RunResult as_reference_failure(consumer::RunResult result) {
 
 void compare_with_reference(const std::string& expected, Attempt& made) {
     consumer::RunResult& result = made.result;
-    if (result.status != Status::passed) return;
+    if (result.status != Status::passed || made.ended_early) return;
     const StateDifference difference = compare_states(expected, made.state);
     if (difference.empty()) return;
     result.status = Status::failed;
@@ -93,6 +94,10 @@ Attempt Confirmation::decide(const consumer::Scenario& scenario) {
         fast = run_fast(scenario);
     }
     if (fast.result.status != Status::failed) return fast;
+    if (fast.result.check == gateway::hang_check) {  // it was waited for in real time
+        has_confirmed_failure_ = true;
+        return fast;
+    }
     announce_(fmt::format("Suspected a failure: {}", fast.result.reason));
     // The reference was stopped early too.
     const consumer::Scenario plain = without_faults(scenario);

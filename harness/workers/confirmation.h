@@ -23,7 +23,8 @@ constexpr std::string_view state_command_check = "state command";
 struct Attempt {
     consumer::RunResult result{};
     gateway::Observations observed{};
-    std::string state{};  // the output of the scenario's state command
+    std::string state{};       // the output of the scenario's state command
+    bool ended_early = false;  // no worker was started, so there is no state
 };
 
 struct ConfirmationOptions {

@@ -64,7 +64,7 @@ public:
     Attempt attempt() {
         if (!prepare()) return {verdict_};
         const bool ran = run_step("setup", scenario_.setup) && reach_dependencies() && require(gateway_.send_input()) &&
-                         run_step("produce", scenario_.produce) && run_workers();
+                         run_producer() && run_workers();
         if (ran && gateway_.result().status == Status::passed && run_check()) run_state();
         consumer::RunResult result = gateway_.result();
         stop_commands();
@@ -77,7 +77,7 @@ public:
         for (uint32_t worker = 1; worker <= scenario_.workers; ++worker)
             add_output(fmt::format("worker {}", worker), pool_.output(worker), result);
         for (const Command& command : commands_) add_output(command.name, command.output, result);
-        return {std::move(result), gateway_.observations(), std::move(state_)};
+        return {std::move(result), gateway_.observations(), std::move(state_), !ran};
     }
 
 private:
@@ -182,6 +182,26 @@ private:
         if (text.empty()) return true;
         if (!run_command(name, text)) return false;
         return commands_.back().exit.ok() || end(Status::setup_error, commands_.back().failure());
+    }
+
+    // A producer that reports an injected error has done its part, and is run again as a failed job would be.
+    bool run_producer() {
+        if (scenario_.produce.empty()) return true;
+        for (uint32_t faults = 0;;) {
+            if (!run_command("produce", scenario_.produce)) return false;
+            if (commands_.back().exit.ok()) return true;
+            const gateway::Observations seen = gateway_.observations();
+            if (seen.producer_faults == 0) return end(Status::setup_error, commands_.back().failure());
+            const bool failed_by_itself = seen.producer_faults == std::exchange(faults, seen.producer_faults);
+            if (failed_by_itself || (seen.produced > 0 && !scenario_.duplicates)) {
+                runner_.notes_.insert(
+                    failed_by_itself
+                        ? "Not tried: the workers after an error of --produce, because it failed again without a fault."
+                        : "Not tried: running --produce again after it had sent some messages. Add --duplicates.");
+                return end(Status::passed, "");
+            }
+            gateway_.note("the producer exits with an error, and is run again");
+        }
     }
 
     bool run_workers() {

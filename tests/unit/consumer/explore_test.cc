@@ -200,6 +200,36 @@ TEST_F(Explore, shrinking_ends_at_its_limit_and_the_rate_is_measured) {
     QUERN_EXPECT_CONTAINS(report.to_text(), "reproduced 3 of 5 times");
 }
 
+TEST_F(Explore, a_saved_race_is_repeated_by_its_rate) {
+    alter = [&](const Scenario&, RunResult& result) {
+        if (runs.size() % 4 != 1) result.status = Status::passed;
+    };
+    options.shrink_limit = Duration::zero();
+    const Scenario saved = read_scenario(failure_of(explore_with(Bug::race)).file).value();
+    EXPECT_EQ(saved.reproduced, 1U);
+    for (int i = 0; i < 4; ++i) EXPECT_EQ(replay(options, saved, "a.plan", consumer(Bug::race), {}).exit_status(), 1);
+    runs.clear();
+    EXPECT_EQ(replay(options, saved, "a.plan", consumer(Bug::none), {}).exit_status(), 0);
+    EXPECT_EQ(runs.size(), 14U);
+}
+
+TEST_F(Explore, each_call_to_a_dependency_gets_each_fault_once) {
+    RunResult fault_free;
+    for (const uint32_t number : {1U, 2U}) {
+        for (const char* command : {"BEGIN", "INSERT", "COMMIT"}) {
+            fault_free.events.push_back(
+                {EventKind::dependency, Phase::before, "DB", {{{"orders", number}, 1}}, number == 2, 1, command, 1});
+        }
+    }
+    std::map<std::string, std::string> rules;
+    for (const Scenario& scenario : Generator(base, fault_free).fixed())
+        rules[scenario.name] = scenario.rules[0].to_string();
+    EXPECT_EQ(rules.size(), 2U * 7U);
+    EXPECT_EQ(rules["lost-response-of-DB-COMMIT"], "on call DB orders/1 delivery=1 command=COMMIT nth=1 after: drop");
+    EXPECT_EQ(rules["error-at-DB-INSERT-in-batch"],
+              "on call DB orders/2 delivery=1 command=INSERT nth=1 before: error");
+}
+
 TEST_F(Explore, a_test_that_shows_nothing_is_inconclusive) {
     alter = [](const Scenario&, RunResult& result) { result.fired.assign(result.fired.size(), false); };
     QUERN_EXPECT_CONTAINS(explore_with(Bug::none).to_text(), "INCONCLUSIVE the check passed, but no fault fired");

@@ -20,6 +20,14 @@ constexpr const char* hostile_text = "</script><b>&\"\x1b[2J\xff";
 int shell(const std::string& command) { return std::system(command.c_str()); }
 std::string contents(const std::string& path) { return os::read_bounded_file(path, 1 << 24).value(); }
 
+std::string page_in_browser(const std::string& folder, const std::string& page) {
+    EXPECT_EQ(shell("chromium --headless --no-sandbox --disable-gpu --host-resolver-rules='MAP * ~NOTFOUND' "
+                    "--user-data-dir=" +
+                    folder + "/profile --dump-dom file://" + page + " >" + folder + "/dom 2>/dev/null"),
+              0);
+    return contents(folder + "/dom");
+}
+
 TEST_F(ReportText, a_failure_has_its_timeline_rate_and_replay_command) {
     const std::string stem = options.directory + "/crash-after-delete";
     EXPECT_EQ(explore_with(Bug::deletes_first).to_text(),
@@ -27,6 +35,7 @@ TEST_F(ReportText, a_failure_has_its_timeline_rate_and_replay_command) {
               "   0.00 worker 1 receives orders/1\n"
               "   0.01 worker 1 deletes orders/1\n"
               "   0.01 worker 1 is hit by kill\n"
+              "Last output of worker 1:\n    started\n"
               "Shrunk to 1 message and 1 fault; reproduced 5 of 5 times.\n"
               "Timeline: " +
                   stem + ".html\nReplay: quern-sim test --replay " + stem + ".plan\n");
@@ -36,7 +45,8 @@ TEST_F(ReportText, a_long_timeline_is_reduced_to_the_messages_of_its_rules) {
     for (uint32_t i = 9; i <= 100; ++i) base.messages.push_back({{"orders", i}, "order"});
     options.shrink_limit = Duration::zero();
     const std::string text = explore_with(Bug::not_idempotent).to_text();
-    QUERN_EXPECT_CONTAINS(text, "deletes orders/1\n        (299 other events not shown)\nReproduced 5 of 5 times.");
+    QUERN_EXPECT_CONTAINS(text, "deletes orders/1\n        (299 other events not shown)\n");
+    QUERN_EXPECT_CONTAINS(text, "\nReproduced 5 of 5 times.");
 }
 
 TEST_F(ReportText, a_pass_lists_the_faults_that_fired_and_those_that_did_not) {
@@ -91,15 +101,26 @@ TEST_F(TimelinePage, is_saved_beside_the_scenario) {
     EXPECT_EQ(page.find("</script><b>"), std::string::npos);
 }
 
+TEST_F(TimelinePage, a_browser_shows_bodies_as_text_and_a_pause_as_one_fault) {
+    if (shell("command -v chromium >/dev/null") != 0) GTEST_SKIP() << "no Chromium here: apt-get install chromium";
+    alter = [](const Scenario&, RunResult& result) {
+        const MessageName order{"orders", 1};
+        result.timeline = {{Duration::milliseconds(400), 1, EntryKind::fault, "is paused", {order}},
+                           {Duration::milliseconds(30'400), 1, EntryKind::resume, "resumes", {order}}};
+        result.bodies[order] = "<b>bold</b>";
+    };
+    QUERN_EXPECT_CONTAINS(explore_with(Bug::not_idempotent).to_text(), "Body of orders/1: <b>bold</b>\n");
+    const std::string dom = page_in_browser(root, options.directory + "/crash-before-delete.html");
+    QUERN_EXPECT_CONTAINS(dom, R"("from":400000,"kind":"worker 1 is paused","until":500000)");
+    QUERN_EXPECT_CONTAINS(dom, "30.4 s simulated · 1 message · 1 fault<");
+    QUERN_EXPECT_CONTAINS(dom, "<time>30.400 s</time>");
+    QUERN_EXPECT_CONTAINS(dom, "<pre>&lt;b&gt;bold&lt;/b&gt;</pre>");
+}
+
 TEST_F(TimelinePage, a_browser_shows_the_failure) {
     if (shell("command -v chromium >/dev/null") != 0) GTEST_SKIP() << "no Chromium here: apt-get install chromium";
     explore_with(Bug::not_idempotent);
-    ASSERT_EQ(shell("chromium --headless --no-sandbox --disable-gpu --host-resolver-rules='MAP * ~NOTFOUND' "
-                    "--user-data-dir=" +
-                    root + "/profile --dump-dom file://" + options.directory + "/crash-before-delete.html >" + root +
-                    "/dom 2>/dev/null"),
-              0);
-    const std::string dom = contents(root + "/dom");
+    const std::string dom = page_in_browser(root, options.directory + "/crash-before-delete.html");
     QUERN_EXPECT_CONTAINS(dom, R"(<h1 id="title">Failed. check.sh: order 1 has 2 charges</h1>)");
     QUERN_EXPECT_CONTAINS(dom, ">worker 1 is hit by kill</b>");
     QUERN_EXPECT_CONTAINS(dom, ">Output of worker 1</summary>");

@@ -33,7 +33,8 @@ TEST(RuleText, is_printed_as_it_was_read) {
          {"on delete orders/4 delivery=1 before: kill", "on receive orders/2 delivery=1 after: expire",
           "on send invoices/1 after: drop attempts=all", "on receive before: error code=throttled attempts=all",
           "on change_visibility jobs.fifo before: error scope=entry", "on point charged orders/1 delivery=2: overlap",
-          "on point after: term", "on call DATABASE_URL orders/1 delivery=1 command=COMMIT nth=2 after: drop",
+          "on point after: term", "on receive after: term delay=150ms", "on receive before: hang",
+          "on delete after: duplicate", "on call DATABASE_URL orders/1 delivery=1 command=COMMIT nth=2 after: drop",
           "on send before before: kill", "on receive after: fault kill a=@leader for=2s"}) {
         EXPECT_EQ(rule_from(" " + line + "  # a \"note: x").to_string(), line);
     }
@@ -57,6 +58,7 @@ TEST(RuleText, mistakes_are_explained) {
         {"on delete after: overlap", "not redelivered"},
         {"on call before: kill", "'before' or 'after'"},
         {"on call DB before: error scope=entry", "no arguments"},
+        {"on delete before: kill delay=1s", "only after a receive"},
         {"on point: kill", "needs a name"},
         {"on point charged after: kill", "no 'before' or 'after'"},
         {"on send after: fault", "needs a kind"},
@@ -89,6 +91,15 @@ TEST(ScenarioFile, version_1_is_read_and_written) {
     std::string from_windows = "\xef\xbb\xbf# a comment\r\n";
     for (const char c : version_1) from_windows += c == '\n' ? "\r\n" : std::string(1, c);
     EXPECT_TRUE(parse_scenario(from_windows, "a.plan").value() == expected);
+}
+
+TEST(ScenarioFile, only_new_settings_need_version_2) {
+    const Scenario scenario{
+        .state = "cat a", .dependencies = {"A", "B"}, .duplicates = true, .reproduced = 3, .reruns = 5};
+    const std::string text = scenario_text(scenario);
+    EXPECT_TRUE(text.starts_with("quern-scenario 2\n"));
+    EXPECT_TRUE(parse_scenario(text, "a.plan").value() == scenario);
+    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 2\nreproduced 6/5\nend"), "a rate such as 3/5");
 }
 
 RC_GTEST_PROP(ScenarioFile, keeps_any_bytes_of_a_body, (const std::vector<uint8_t>& bytes)) {

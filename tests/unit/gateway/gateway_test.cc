@@ -457,6 +457,36 @@ TEST_F(GatewayRun, an_accepted_late_delete_is_not_taken_for_a_dead_letter) {
     EXPECT_TRUE(timeline().ends_with("stale receipt of delivery 1\n"));
 }
 
+TEST_F(GatewayRun, a_delayed_signal_fires_only_if_it_meets_the_handler) {
+    start(1, 2, "on receive orders/1 after: kill delay=300ms\non receive orders/2 after: term delay=300ms");
+    remove(1, poll(1));
+    EXPECT_EQ(poll(1).bodies, Bodies{"2"});
+    EXPECT_EQ(signals, "");
+    wait_ms(400);
+    EXPECT_EQ(signals, "term 1;");
+    EXPECT_EQ(gateway.result().fired, (std::vector{false, true}));
+}
+
+TEST_F(GatewayRun, term_has_not_fired_if_the_worker_cancels_its_poll) {
+    start(1, 1, "on receive after: term");
+    poll(1).connection.reset();
+    wait_ms(100);
+    EXPECT_EQ(gateway.result().fired, std::vector{false});
+}
+
+TEST_F(GatewayRun, a_hung_call_fails_only_a_worker_that_never_gives_up) {
+    start(1, 1, "on receive before: hang\non receive before: hang");
+    Exchange& first = poll(1);
+    wait_ms(61'000);
+    first.connection.reset();
+    wait_ms(100);
+    poll(1);
+    wait_ms(70'000);
+    EXPECT_FALSE(gateway.finished());
+    wait_ms(6000);
+    EXPECT_EQ(gateway.result().check, hang_check);
+}
+
 TEST_F(GatewayRun, no_poll_is_inconclusive) {
     start(1, 1);
     wait_ms(29'000);
