@@ -20,11 +20,12 @@ struct CallFault {
     ActionKind action;
     bool needs_lease;
 };
+constexpr CallFault call_error{"error-at", Phase::before, ActionKind::error, false};
 // A kill after one call is the same as a kill before the next.
 constexpr std::array<CallFault, 6> call_faults{{{"crash-before", Phase::before, ActionKind::kill, false},
-                                                {"error-at", Phase::before, ActionKind::error, false},
-                                                {"pause-before", Phase::before, ActionKind::expire, true},
+                                                call_error,
                                                 {"lost-response-of", Phase::after, ActionKind::drop, false},
+                                                {"pause-before", Phase::before, ActionKind::expire, true},
                                                 {"race-at", Phase::before, ActionKind::overlap, true},
                                                 {"shutdown-at", Phase::before, ActionKind::term, true}}};
 
@@ -81,10 +82,10 @@ std::vector<FaultFamily> dependency_faults(const std::vector<Event>& events) {
             const bool is_repetition = first.batch && first.nth > 1;
             families.push_back(call_family(fault, call, !is_repetition && ++fixed <= fixed_calls_max));
         }
-        if (fault.action != ActionKind::error) continue;
+        if (fault.action != ActionKind::expire) continue;
         const std::vector<Occurrences> in_batches = distinct_calls(events, true);
         for (size_t i = 0; i < std::min(in_batches.size(), fixed_batch_calls_max); ++i) {
-            families.push_back(call_family(fault, in_batches[i], true));
+            families.push_back(call_family(call_error, in_batches[i], true));
             families.back().name += "-in-batch";
         }
     }

@@ -114,7 +114,8 @@ private:
             const Rule* unfired = first_unfired(scenario, result);
             const bool missed = origin == Origin::file && result.status == Status::passed && unfired != nullptr;
             // Until a run has passed, the likely cause is a worker that never polls, which takes long to find out.
-            const bool unlucky = origin == Origin::generated && result.status == Status::inconclusive;
+            const bool unlucky =
+                origin == Origin::generated && result.status == Status::inconclusive && !result.is_final;
             if ((missed || unlucky) && result.trace_hash == 0 && attempt < undecided_attempts_max) continue;
             if (missed) {
                 result.status = Status::inconclusive;

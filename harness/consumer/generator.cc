@@ -231,6 +231,9 @@ std::vector<Scenario> Generator::fixed() const {
         // come before any delivery, so they cost none.
         scenario.rules.assign(is_poll_rule(rule) && rule.action.kind == ActionKind::error ? workers_ : 1, rule);
     }
+    // Dependencies make the list long. Crashes come first, because they find the most and take the least time.
+    const auto crashes = [](const Scenario& scenario) { return scenario.rules[0].action.kind == ActionKind::kill; };
+    if (!base_.dependencies.empty()) std::ranges::stable_partition(scenarios, crashes);
     return scenarios;
 }
 

@@ -60,6 +60,7 @@ struct RunResult {
 
     std::string details{};                        // lines that follow the reason, such as the difference of two states
     std::vector<std::string> warnings{};          // what the workers' calls have shown, whatever the verdict
+    bool is_final = false;                        // if inconclusive: another attempt would end the same way
     std::map<MessageName, std::string> bodies{};  // shortened
     Duration handling{};  // the real time from the first delivery to its delete; needed only from a run without rules
 };

@@ -57,6 +57,7 @@ std::string apply_to_lease(RunState& run, const Call& call, Lease& lease, const 
     const int64_t visibility_ms = entry.visibility_s.value_or(0) * 1000;
     lease.ends = run.simulated_now() + Duration::milliseconds(visibility_ms);
     run.habits.extends_leases |= visibility_ms != 0;
+    lease.extended_at = run.now();
     if (visibility_ms != 0)
         return fmt::format("sets the visibility timeout of {} to {}", name, typed_duration(visibility_ms));
     lease.length = Duration::zero();

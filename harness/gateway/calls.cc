@@ -59,6 +59,11 @@ void note_poll(RunState& run, Call& call) {
     if (worker.state == Worker::State::starting) worker.state = Worker::State::running;
     worker.owes_poll = false;
     worker.polls_while_working |= !worker.leases.empty();
+    // Such a worker has given up on the messages of a handler that failed, so the work limit need not pass.
+    const auto has_failed = [](const Lease* lease) { return lease->failed_at && !lease->abandoned; };
+    if (run.experience.polls_only_when_idle && std::ranges::any_of(worker.leases, has_failed)) {
+        for (Lease* lease : worker.leases) lease->abandoned = true;
+    }
     worker.polled[call.request->queue] = run.now();
     run.experience.polled_queues.insert(call.request->queue);
     run.anybody_polled = true;

@@ -264,6 +264,9 @@ bool Gateway::finished() const { return impl_->run->finished; }
 void Gateway::stop_workers() {
     RunState& run = *impl_->run;
     run.phase = RunState::Phase::stopped;
+    if (run.scenario.rules.empty())
+        run.experience.polls_only_when_idle =
+            run.batches > 0 && std::ranges::none_of(run.workers, &Worker::polls_while_working);
     run.cluster->recover();
     impl_->schedule(Duration::zero());
 }

@@ -68,7 +68,7 @@ struct Observations {
     bool work_outlasted = false;   // the run is inconclusive, because time was skipped during such a silence
     bool still_silent = false;     // the run is inconclusive, because such a silence did not end
     bool sent_after_stop = false;  // the run is inconclusive, because a worker had more to send
-    bool stopped_polling = false;  // this is why the run has failed
+    bool stopped_polling = false;  // the run has failed, because a worker has stopped polling or working
     uint32_t producer_faults = 0;
     uint32_t produced = 0;  // messages that the produce command has sent
     // The longest stretch of time that was skipped for each message.

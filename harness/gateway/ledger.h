@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -27,8 +28,10 @@ struct Lease {
     sim::SimTime ends{};
     Duration length{};  // how long a worker could count on it; zero once it is released
     Instant handed_over{};
+    Instant extended_at{};
     std::set<std::string> points{};                   // that its holder has passed with it
     std::map<std::string, uint32_t> relayed_calls{};  // how many its holder has made, by dependency and command
+    std::optional<Instant> failed_at{};               // when the last of those calls failed, if it did
     uint32_t holds = 0;                               // faults that pause its holder
     uint32_t late_heartbeats = 0;                     // visibility changes that were refused after its delete
     bool abandoned = false;                           // its holder has been silent for the work limit

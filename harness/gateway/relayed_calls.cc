@@ -44,6 +44,7 @@ public:
             event.entries = {{lease->message->name, lease->delivery}};
             event.nth = ++lease->relayed_calls[key];
             event.batch = std::ranges::count(worker.leases, false, &Lease::abandoned) > 1;
+            lease->failed_at.reset();
             worker.background_calls.clear();
         }
         call.event = std::move(event);
@@ -115,6 +116,7 @@ Result<void> open_relay(RunState& run, const std::vector<Dependency>& dependenci
 
 void end_relayed_call(RunState& run, Call& call, RelayedEnd end) {
     if (end != RelayedEnd::passed && !call.leases.empty()) {
+        call.leases[0]->failed_at = run.now();
         call.worker->last_call_failed = true;
         run.last_activity = call.worker->active = run.now();
     }

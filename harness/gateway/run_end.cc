@@ -14,6 +14,7 @@ using consumer::Status;
 
 // After the last fault, and beyond those that a redrive policy allows.
 constexpr uint32_t stuck_deliveries = 5;
+constexpr uint32_t stuck_deliveries_in_real_time = 3;
 // A run that is neither drained nor stuck is given up after so many settle limits without progress, or after so many
 // messages from the workers.
 constexpr int64_t settle_limits_max = 8;
@@ -108,10 +109,11 @@ std::string first_message_in(RunState& run, const QueueState& queue) {
 }
 
 void judge_deliveries(RunState& run) {
+    const uint32_t most = run.wait_ends ? stuck_deliveries_in_real_time : stuck_deliveries;
     for (const auto& [name, message] : run.ledger.unsettled()) {
         const QueueState* queue = run.find_queue(message->queue);
         const uint32_t deliveries = message->deliveries - message->deliveries_at_fault;
-        if (queue == nullptr || deliveries < stuck_deliveries + queue->attributes.receives_max) continue;
+        if (queue == nullptr || deliveries < most + queue->attributes.receives_max) continue;
         if (run.cluster->contains(message->place) != true) continue;
         return run.conclude(
             Status::failed,
@@ -151,7 +153,25 @@ void judge_unpolled_queue(RunState& run, const QueueState& queue) {
                     first_message_in(run, queue), queue.name, duration_words(run.silence_limit())));
 }
 
+// A heartbeat that outlives its failed handler keeps the message from ever returning.
+void judge_heartbeats(RunState& run) {
+    for (const Worker& worker : run.workers) {
+        for (const Lease* lease : worker.leases) {
+            if (!lease->failed_at || run.now() - *lease->failed_at < run.silence_limit()) continue;
+            if (lease->delivery != lease->message->deliveries ||
+                lease->extended_at - *lease->failed_at < run.settle_limit() / 2 || lease->ends < run.simulated_now())
+                continue;
+            run.observed.stopped_polling = true;
+            return run.conclude(
+                Status::failed,
+                fmt::format("worker {} keeps extending the lease of {}, although its handler has failed", worker.number,
+                            lease->message->name.to_string()));
+        }
+    }
+}
+
 void judge_standstill(RunState& run) {
+    judge_heartbeats(run);
     if (run.queues && !run.is_waiting()) judge_deliveries(run);
     if (run.queues && run.calls_in(Call::Stage::held).empty() && run.calls_in(Call::Stage::hung).empty()) {
         const bool is_quiet = !run.anybody_busy() && run.now() - run.last_activity >= run.silence_limit();

@@ -118,6 +118,7 @@ struct Invocation {
 struct Experience {
     std::set<std::string> polled_queues{};
     bool has_looked_for_queues = false;
+    bool polls_only_when_idle = false;  // in the last run without rules
     uint32_t runs = 0;
 };
 

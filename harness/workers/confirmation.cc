@@ -21,6 +21,7 @@ constexpr uint32_t linger_step_max = linger_eighths.size() - 1;
 // The longest wait in real time, in settle limits.
 constexpr int64_t real_wait_settle_limits = 4;
 constexpr Duration learnt_work_limit_max = Duration::seconds(60);
+constexpr Duration negligible_skip = Duration::milliseconds(500);
 constexpr int learning_runs_max = 5;
 // A race may not recur at once.
 constexpr int race_confirmations_max = 3;
@@ -48,6 +49,16 @@ consumer::RunResult as_reference_failure(consumer::RunResult result) {
     if (result.status == Status::failed) result.reason = "in the run without faults, " + result.reason;
     result.fired.clear();
     return result;
+}
+
+Attempt unconfirmed(Attempt failure, const std::string& why) {
+    consumer::RunResult& result = failure.result;
+    result.status = Status::inconclusive;
+    result.check.clear();
+    result.reason += fmt::format(
+        "; skipped time may be the cause, and {}, raise --settle-limit, or trust skipped time with --no-confirm", why);
+    result.is_final = true;
+    return failure;
 }
 
 void compare_with_reference(const std::string& expected, Attempt& made) {
@@ -142,6 +153,7 @@ Attempt Confirmation::verify_reference(const consumer::Scenario& plain, Attempt 
         if (step < linger_step_max && difference.missing.size() != difference.extra.size()) continue;
         known.result.status = Status::inconclusive;
         known.result.reason = "--state differs between two runs without faults; leave out times and generated IDs";
+        known.result.is_final = true;
         known.result.details = difference.lines();
         return known;
     }
@@ -186,39 +198,64 @@ Attempt Confirmation::confirm(const consumer::Scenario& scenario, Attempt failur
         failure = attempt(scenario, {.linger = linger(linger_step_), .allows_backoff = true});
         if (failure.result.status != Status::failed || failure.observed.stopped_polling) return failure;
     }
-    std::pair<consumer::MessageName, Duration> longest;
-    for (const auto& [name, skip] : failure.observed.skips) {
-        if (skip > longest.second && !poison_messages_.contains(name)) longest = {name, skip};
-    }
+    const auto [name, skip] = longest_skip(failure, false);
     const Duration limit = real_wait_max(scenario);
     const Duration margin = limit / 16;
-    if (longest.second > limit + margin) {
-        consumer::RunResult& result = failure.result;
-        result.status = Status::inconclusive;
-        result.check.clear();
-        result.reason += fmt::format(
-            "; skipped time may be the cause, and the time until {} returns ({}) is too long to wait for; shorten the "
-            "visibility timeout to {}, raise --settle-limit, or trust skipped time with --no-confirm",
-            longest.first.to_string(), rounded_duration(longest.second), rounded_duration(limit));
-        return failure;
+    if (skip > limit + margin) {
+        return unconfirmed(std::move(failure),
+                           fmt::format("the time until {} returns ({}) is too long to wait for; shorten the visibility "
+                                       "timeout to {}",
+                                       name.to_string(), rounded_duration(skip), rounded_duration(limit)));
     }
+    const bool is_unfinished = longest_skip(failure, true).second > Duration::zero();
+    if (is_unfinished && has_outlasted_wait_)
+        return unconfirmed(std::move(failure), "an earlier run has outlasted the wait; shorten the worker's locks");
     // A run ends when its queues are drained, so a generous wait costs nothing unless a message is never deleted.
-    const Duration wait = poison_messages_.empty() ? limit : std::max(longest.second, options_.settle_limit);
+    const Duration wait = poison_messages_.empty() || is_unfinished ? limit : std::max(skip, options_.settle_limit);
     const gateway::Patience patience{
         .real_wait = wait + margin, .linger = linger(linger_step_max), .allows_backoff = true};
     announce_(fmt::format("Confirming it in real time, which takes {} s or more.",
-                          (longest.second + patience.linger).to_milliseconds() / 1000));
+                          (skip + patience.linger).to_milliseconds() / 1000));
     Attempt patient = repeat_patiently(scenario, failure, patience);
-    if (patient.result.status != Status::passed) return patient;
-    learn_work_limit(scenario, patient.observed);
-    const bool skipped = longest.second > Duration::zero();
-    if (!skipped || linger_step_ == 0) linger_longer();
-    if (skipped) {
-        notes_.insert(
-            "A run failed with skipped time, but passed in real time. If the worker's own locks expire, shorter locks "
-            "and a shorter --visibility make the test faster.");
-    }
+    if (patient.result.status == Status::failed) return excuse_outlasted_wait(scenario, std::move(patient), wait);
+    if (patient.result.status == Status::passed) learn_from_pass(scenario, patient, skip > Duration::zero());
     return patient;
+}
+
+// Leaves out the messages that are never finished even without faults.
+std::pair<consumer::MessageName, Duration> Confirmation::longest_skip(const Attempt& made, bool only_unfinished) const {
+    std::pair<consumer::MessageName, Duration> longest;
+    for (const auto& [name, skip] : made.observed.skips) {
+        if (only_unfinished && !made.observed.unfinished.contains(name)) continue;
+        if (skip > longest.second && !poison_messages_.contains(name)) longest = {name, skip};
+    }
+    return longest;
+}
+
+// After its wait a confirming run skips time again. From outside, a lock that outlasts the wait looks like one that never
+// expires.
+Attempt Confirmation::excuse_outlasted_wait(const consumer::Scenario& scenario, Attempt patient, Duration wait) {
+    if (scenario.rules.empty() || longest_skip(patient, true).second < negligible_skip) return patient;
+    // No fault is to blame for what also happens without one. This run also shows the poison messages to a replay.
+    Attempt plain = run_fast(without_faults(scenario));
+    if (plain.result.status == Status::interrupted) return plain;
+    const auto [name, skip] = longest_skip(patient, true);
+    if (plain.result.check == patient.result.check || skip < negligible_skip) return patient;
+    has_outlasted_wait_ = true;
+    return unconfirmed(std::move(patient),
+                       fmt::format("{} was still unfinished after {} of real time; that is a bug unless the worker has "
+                                   "a lock that expires later; shorten the lock and the visibility timeout",
+                                   name.to_string(), rounded_duration(wait)));
+}
+
+void Confirmation::learn_from_pass(const consumer::Scenario& scenario, const Attempt& patient, bool skipped) {
+    learn_work_limit(scenario, patient.observed);
+    if (!skipped || linger_step_ == 0) linger_longer();
+    notes_.insert(skipped
+                      ? "A run failed with skipped time, but passed in real time. If the worker's own locks expire, "
+                        "shorter locks and a shorter --visibility make the test faster."
+                      : "A run failed, but passed when the workers ran on after the drain. They may work in the "
+                        "background, or the failure may depend on timing.");
 }
 
 Attempt Confirmation::repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure,

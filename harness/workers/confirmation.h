@@ -11,6 +11,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "harness/gateway/gateway.h"
 
@@ -57,6 +58,9 @@ private:
     Attempt run_fast(const consumer::Scenario& scenario);
     bool learn_work_limit(const consumer::Scenario& scenario, const gateway::Observations& observed);
     Attempt confirm(const consumer::Scenario& scenario, Attempt failure);
+    std::pair<consumer::MessageName, Duration> longest_skip(const Attempt& made, bool only_unfinished) const;
+    Attempt excuse_outlasted_wait(const consumer::Scenario& scenario, Attempt patient, Duration wait);
+    void learn_from_pass(const consumer::Scenario& scenario, const Attempt& patient, bool skipped);
     Attempt repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure, gateway::Patience patience);
     Duration linger(uint32_t step) const;
     bool linger_longer();
@@ -70,6 +74,7 @@ private:
     std::set<consumer::MessageName> poison_messages_;  // unfinished in a run that passed without faults
     std::map<std::string, Reference> references_;      // by the text of the scenario without faults
     bool has_confirmed_failure_ = false;
+    bool has_outlasted_wait_ = false;
     std::set<std::string> notes_;
 };
 

@@ -113,8 +113,8 @@ TEST_F(TimelinePage, a_browser_shows_bodies_as_text_and_a_pause_as_one_fault) {
     const std::string dom = page_in_browser(root, options.directory + "/crash-before-delete.html");
     QUERN_EXPECT_CONTAINS(dom, R"("from":400000,"kind":"worker 1 is paused","until":500000)");
     QUERN_EXPECT_CONTAINS(dom, "30.4 s simulated · 1 message · 1 fault<");
-    QUERN_EXPECT_CONTAINS(dom, "<time>30.400 s</time>");
-    QUERN_EXPECT_CONTAINS(dom, "<pre>&lt;b&gt;bold&lt;/b&gt;</pre>");
+    QUERN_EXPECT_CONTAINS(dom, ">30.400 s</time>");
+    QUERN_EXPECT_CONTAINS(dom, ">&lt;b&gt;bold&lt;/b&gt;</pre>");
 }
 
 TEST_F(TimelinePage, a_browser_shows_the_failure) {

@@ -63,6 +63,20 @@ TEST_F(Confirming, a_wait_that_is_too_long_is_inconclusive) {
     EXPECT_NE(result.reason.find("orders/1 returns (5m) is too long"), std::string::npos) << result.reason;
 }
 
+TEST_F(Confirming, a_lock_that_outlasts_the_wait_is_inconclusive_and_waited_for_once) {
+    worker = [](const consumer::Scenario& scenario, const auto&) {
+        if (scenario.rules.empty()) return Attempt{};
+        Attempt made = outcome(false, Duration::seconds(30));
+        made.result.check = gateway::stuck_check;
+        made.observed.unfinished = {{"orders", 1}};
+        return made;
+    };
+    EXPECT_NE(run(crash).reason.find("still unfinished after 1m of real time"), std::string::npos);
+    runs.clear();
+    EXPECT_EQ(run(crash).status, Status::inconclusive);
+    EXPECT_EQ(runs.size(), 1U);
+}
+
 TEST_F(Confirming, a_race_gets_further_chances) {
     worker = [this](const auto&, const auto&) { return outcome(runs.size() == 2); };
     EXPECT_EQ(run("on receive after: overlap").status, Status::failed);
