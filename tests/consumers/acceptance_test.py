@@ -62,7 +62,7 @@ class ConsumerTest(SandboxTest):
         self.assertLessEqual(len(re.findall("^message ", text, re.M)), 3, text)
 
         with busy_cores():
-            outputs = [self.start("quern-sim", "test", "--replay", saved, BUG=bug).communicate()[0]
+            outputs = [self.start("quern-sim", "test", "--no-confirm", "--replay", saved, BUG=bug).communicate()[0]
                        for _ in range(REPLAYS)]
         others = [output for output in outputs if not re.search(f"(?m)^FAILED .*{reason}", output)]
         print(f"{self.id()}: {REPLAYS - len(others)} of {REPLAYS} replays failed in the same way", flush=True)
@@ -77,6 +77,9 @@ class ConsumerTest(SandboxTest):
 
 class Payments(ConsumerTest):
     arguments = "--queue orders --send orders.txt --setup ./reset.sh --check ./check.sh -- python3 worker.py"
+
+    def test_charges_twice(self):
+        self.assertRegex(self.sim(status=1), "(?s)Confirming it in real time.*FAILED .* was charged 2 times")
 
     def test_corrected(self):
         apply_the_fix(self.folder)
@@ -133,7 +136,7 @@ class Shipping(ConsumerTest):
 
 
 class Billing(ConsumerTest):
-    arguments = """--queue celery --visibility 30m --produce 'python3 billing_tasks.py'
+    arguments = """--queue celery --visibility 30s --produce 'python3 billing_tasks.py'
                    --check 'python3 check.py billing' -- python3 -m celery -A billing_tasks worker --concurrency 1"""
 
     def test_not_idempotent(self):
@@ -170,7 +173,7 @@ class LongLease(ConsumerTest):
         self.assert_redelivered("--visibility 30m " + Invoices.arguments, "orders")
 
     def test_celery(self):
-        self.assert_redelivered(Billing.arguments, "celery")
+        self.assert_redelivered(Billing.arguments.replace("30s", "30m"), "celery")
 
     def test_sqs_consumer(self):
         self.environment["NODE_PATH"] = node_modules(BUILD)

@@ -129,6 +129,7 @@ class Runs(Case):
         self.assertIn("FAILED crash-before-delete: check: not done exactly once", output)
         self.assertEqual(len(ElementTree.parse(self.here / "reports/out.xml").findall(".//failure")), 1)
         replay = shlex.split(output.rsplit("Replay: ", 1)[1].splitlines()[0])[2:]
+        replay.append("--no-confirm")
         self.assertIn("not done exactly once", self.sim(1, *replay))
         self.assertIn("PASSED", self.sim(0, *replay, "--", *WORKER, "idempotent"))
 
@@ -179,7 +180,9 @@ class Runs(Case):
             self.assertEqual(self.lines("done").count("poison"), 3)
 
     def test_visibility_sets_when_a_message_returns(self):
-        output = self.sim(1, *ORDERS, "--visibility", "5 min", "--check", ONCE, *KILL, "--", *WORKER)
+        options = [*ORDERS, "--visibility", "5 min", "--check", ONCE, *KILL]
+        self.says_once(3, "is too long to wait for", *options, "--", *WORKER)
+        output = self.sim(1, *options, "--no-confirm", "--", *WORKER)
         self.assertRegex(output, r" 3\d\d\.\d\d worker \d receives orders/1 \(delivery 2\)")
 
     def test_arguments_reach_the_worker_unchanged(self):
@@ -272,7 +275,7 @@ class BadPrograms(Case):
     def test_slow_work_on_a_dead_lettered_message_is_not_a_failure(self):
         options = [*ORDERS, "--dead-letter-queue", "dead", "--max-receives", "1", "--visibility", "5s", "--work-limit",
                    "200ms", "--check", ONCE, *KILL]
-        self.says_once(3, "was still working on orders/", *options, "--", *WORKER, "slow-threads")
+        self.says_once(0, "passed in real time", *options, "--", *WORKER, "slow-threads")
         self.says_once(1, "FAILED", *options, "--settle-limit", "2s", "--", *WORKER, "abandon")
 
     def test_stuck_message_is_a_failure_only_if_its_lease_can_pass_in_real_time(self):

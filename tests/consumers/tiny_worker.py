@@ -64,7 +64,29 @@ def forward(message):
     return False
 
 
+def charge(message):
+    """Posts the body to $PAYMENTS_URL, and returns the status."""
+    address, _, path = os.environ["PAYMENTS_URL"].removeprefix("http://").partition("/")
+    with socket.create_connection(address.split(":")) as connection:
+        connection.sendall(f"POST /{path} HTTP/1.1\r\nKey: {message['Body']}\r\nConnection: close\r\n\r\n".encode())
+        return int(connection.makefile("rb").read().split()[1])
+
+
+def heartbeat(message):
+    for _ in range(6000):
+        time.sleep(0.1)
+        call("ChangeMessageVisibility", ReceiptHandle=message["ReceiptHandle"], VisibilityTimeout=30)
+
+
 def handle(message):
+    if "charge" in MODES and charge(message) != 200 and "ignore-status" not in MODES:
+        if "leak-heartbeat" in MODES:
+            threading.Thread(target=heartbeat, args=[message], daemon=True).start()
+        return
+    if "outbox" in MODES:
+        threading.Timer(1, record, [message["Body"]]).start()
+        call("DeleteMessage", ReceiptHandle=message["ReceiptHandle"])
+        return
     if "claim" in MODES:
         if not claim(message):
             return
@@ -96,6 +118,9 @@ def consume():
 if MODES[:1] == ["send"]:
     for text in MODES[1:]:
         call("SendMessage", MessageBody=text)
+    sys.exit(0)
+if MODES[:1] == ["send-batch"]:  # and ignore the entries that failed
+    call("SendMessageBatch", Entries=[{"Id": text, "MessageBody": text} for text in MODES[1:]])
     sys.exit(0)
 if "ignore-term" in MODES:
     signal.signal(signal.SIGTERM, signal.SIG_IGN)

@@ -23,14 +23,23 @@ def apply_the_fix(folder):
         (folder / name).write_text(text.replace(old, new))
 
 
-class Tutorial(SandboxTest):
-    def console(self, text, notes):
+def unconfirmed(command):
+    """Saves the minute that each failure would take. acceptance_test.py lets them be confirmed."""
+    return command.replace("quern-sim test ", "quern-sim test --no-confirm ")
+
+
+class ConsoleTest(SandboxTest):
+    def console(self, text, notes, rewrite=unconfirmed):
         for command, shown in re.findall(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", text, re.M):
-            printed = self.execute("bash", "-c", prepared(command, notes), status=1 if "FAILED" in shown else 0)
+            printed = self.execute("bash", "-c", rewrite(prepared(command, notes)), status=int("FAILED" in shown))
+            printed = printed.replace(" --no-confirm\n", "\n")
             self.assertRegex(printed.strip(), re.compile(rf"\A{pattern(shown)}\Z", re.S), f"\n{printed}")
 
+
+class Tutorial(ConsoleTest):
     def test_the_tutorial(self):
         (_, copy, _), fails, replays, passes, (_, regression, notes) = blocks(TUTORIAL)
+        regression = unconfirmed(regression)
         self.execute("bash", "-ec", copy.replace("/usr/share/doc/quern", str(SOURCE)))
         self.folder /= "payments"
         self.console(*fails[1:])
@@ -44,7 +53,7 @@ class Tutorial(SandboxTest):
 
         # The job in CI notices when the bug comes back.
         shutil.copytree(EXAMPLE, self.folder, dirs_exist_ok=True)
-        self.assertIn("charged 2 times", self.execute("bash", "-ec", prepared(regression, notes), status=1))
+        self.assertIn("+ 1|ada|1999", self.execute("bash", "-ec", prepared(regression, notes), status=1))
 
     def test_the_readme_shows_the_same_run(self):
         ((_, text, _),) = blocks("README.md", "tests/consumers/tutorial_test.py")
@@ -52,9 +61,9 @@ class Tutorial(SandboxTest):
 
     def test_the_listings_are_from_the_example(self):
         listings = re.findall(r"^```python\n(.*?)^```$", (SOURCE / TUTORIAL).read_text(), re.M | re.S)
-        self.assertEqual(len(listings), 2)
-        for listing, name in zip(listings, ("worker.py", "check.sh")):
-            self.assertIn(listing, (EXAMPLE / name).read_text())
+        self.assertEqual(len(listings), 3)
+        for listing, name in zip(listings, ("payments/worker.py", "invoices/worker.py", "invoices/outbox_worker.py")):
+            self.assertIn(listing, (EXAMPLE.parent / name).read_text())
 
 
 class Fixture(SandboxTest):

@@ -1,0 +1,80 @@
+"""One quick test for each way in which `quern-sim test` finds a bug or spares a correct worker."""
+import http.server
+import shlex
+import socket
+import threading
+import unittest
+
+from command_test import KILL, ONCE, ORDERS, WORKER, Case
+
+STATE = ["--state", 'cat "$QUERN_SIM_DIR/done"']
+QUICK = ["--no-confirm", "--no-shrink", "--seeds", "0"]
+
+
+class Payments(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        (self.server.folder / self.headers["Key"]).touch()
+        self.send_response(200)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Verdicts(Case):
+    def test_work_after_the_drain_is_waited_for(self):
+        self.sim(0, *ORDERS, "--check", ONCE, "--rule", "on receive before: error", "--", *WORKER, "outbox")
+
+    def test_a_state_that_differs_is_shown(self):
+        output = self.sim(1, *ORDERS, *STATE, *KILL, *QUICK, "--", *WORKER)
+        self.assertIn("1 line too many, compared with a run without faults\n  + a\n", output)
+        self.assertIn("Body of orders/1: a\n", output)
+
+    def test_a_state_that_never_repeats_is_inconclusive(self):
+        self.says_once(3, "--state differs between two runs", *ORDERS, "--state", "date +%s%N", "--", *WORKER)
+
+    def test_an_input_is_repeated_only_on_request(self):
+        output = self.sim(1, *ORDERS, "--check", ONCE, "--duplicates", *QUICK, "--", *WORKER)
+        self.assertIn("FAILED repeated-input", output)
+        self.assertIn("orders/1 is sent again, as orders/3", output)
+
+    def test_a_producer_gets_faults_and_is_run_again(self):
+        options = ["--queue", "orders", "--check", 'test "$(sort "$QUERN_SIM_DIR/done" | xargs)" = "a b"', *QUICK]
+        output = self.sim(1, *options, "--produce", shlex.join([*WORKER, "send-batch", "a", "b"]),
+                          "--rule", "on send orders before: error scope=entry", "--", *WORKER)
+        self.assertIn("the producer gets a failed entry for orders/1", output)
+        self.sim(0, *options, "--produce", "echo >> starts; " + shlex.join([*WORKER, "send", "a", "b"]),
+                 "--rule", "on send orders before: error", "--", *WORKER)
+        self.assertEqual(len(self.lines("starts")), 2)
+
+    def test_an_ignored_http_error_is_found_without_showing_the_key(self):
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Payments))
+        server.folder = self.here / "charges"
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.env["PAYMENTS_URL"] = f"http://127.0.0.1:{server.server_port}/charge?key=secret"
+        options = [*ORDERS, "--dependency", "PAYMENTS_URL", "--setup", "rm -rf charges; mkdir charges", "--check",
+                   "test -e charges/a", "--rule", "on call PAYMENTS_URL command=POST before: error", *QUICK]
+        output = self.sim(1, *options, "--", *WORKER, "charge", "ignore-status")
+        self.assertIn("gets an error before its POST /charge to PAYMENTS_URL", output)
+        self.assertNotIn("secret", output)
+        self.sim(0, *options, "--", *WORKER, "charge")
+        self.assertIn("keeps extending the lease of orders/1",
+                      self.sim(1, *options, "--settle-limit", "1s", "--", *WORKER, "charge", "leak-heartbeat"))
+
+    def test_a_wrong_dependency_gets_one_message(self):
+        unused = self.enterContext(socket.socket())
+        unused.bind(("127.0.0.1", 0))
+        options = [*ORDERS, "--dependency", "STORE", "--", "touch", "started"]
+        self.env.pop("STORE", None)
+        self.says_once(2, "--dependency STORE: the variable is not set", *options)
+        for value, message in {"secret": "must hold HOST:PORT",
+                               "redis://:secret@db.invalid": "db.invalid:6379 is not on loopback",
+                               f"redis://:secret@127.0.0.1:{unused.getsockname()[1]}": "cannot connect to"}.items():
+            self.env["STORE"] = value
+            self.assertNotIn("secret", self.says_once(2, message, *options))
+        self.assertFalse((self.here / "started").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
