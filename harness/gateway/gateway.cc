@@ -12,6 +12,7 @@
 #include "harness/gateway/queues/create_queues.h"
 #include "harness/gateway/relayed_calls.h"
 #include "harness/gateway/sqs_response.h"
+#include "harness/gateway/worker_reports.h"
 #include "system/metadata/validate.h"
 
 namespace quern::harness::gateway {
@@ -98,6 +99,7 @@ void Gateway::Impl::schedule(Duration delay) {
 void Gateway::Impl::on_request(ConnectionId connection, http::Request request) {
     if (!run) return server.respond(connection, http::plain(503, "There is no simulated cluster at the moment."));
     follow_real_time(*run);
+    if (control != nullptr && take_worker_report(*run, connection, request)) return;
     if (const std::optional<PointPath> path = parse_point_path(request.path)) {
         take_point(connection, request, *path);
     } else if (control == nullptr && request.path == "/reset" && request.method == "POST") {

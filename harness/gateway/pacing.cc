@@ -60,6 +60,7 @@ bool may_serve(const RunState& run, const Call& poll, bool serves_workers) {
 int64_t choose_batch_size(const RunState& run, const Call& poll) {
     const int64_t most = poll.request->poll.messages_max;
     if (poll.worker == nullptr || run.control == nullptr) return most;
+    if (run.delivers_singly) return 1;
     // Two workers race only if they go through the same batch.
     for (const auto& [id, held] : run.calls) {
         if (held.hold && held.is_poll() && held.hold->match.action.kind == consumer::ActionKind::overlap) {

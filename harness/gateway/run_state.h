@@ -199,6 +199,7 @@ struct RunState : RunContext {
     uint64_t messages_left = 0;  // in the queues that must drain
     uint64_t batches = 0;
     const Lease* first_lease = nullptr;
+    bool delivers_singly = false;  // see worker_reports.h
     bool anybody_polled = false;
     bool finished = false;
 

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include "harness/campaign/watchdog.h"
+#include "harness/lambda/event_source.h"
 #include "harness/main/commands.h"
 #include "harness/main/hunt_command.h"
 #include "harness/main/program_beside.h"
@@ -33,6 +34,7 @@ void add_list_flag(CLI::App& plan, const std::string& name, const std::string& h
 }
 
 int main(int argc, char** argv) {
+    if (argc > 1 && argv[1] == lambda::worker_subcommand) return lambda::run_event_source({argv, argv + argc});
     CLI::App app{"Runs whole Quern clusters in a simulated world: to test your consumers, and Quern itself."};
     app.require_subcommand(1);
     app.set_version_flag("--version", std::string("quern-sim ") + program_version_and_commit);

@@ -12,6 +12,7 @@
 
 #include "harness/consumer/explore.h"
 #include "harness/main/commands.h"
+#include "harness/main/lambda_options.h"
 #include "harness/main/program_beside.h"
 #include "harness/workers/progress_printer.h"
 #include "harness/workers/scenario_runner.h"
@@ -65,6 +66,7 @@ struct TestArguments {
     std::string junit_file;
     consumer::ExploreOptions explore;
     workers::RunLimits limits;
+    lambda::TestOptions lambda;
 };
 
 Failure wrong_test_usage(std::string text) { return fail(ErrorCode::invalid_argument, std::move(text)); }
@@ -72,7 +74,7 @@ Failure wrong_test_usage(std::string text) { return fail(ErrorCode::invalid_argu
 Result<consumer::Scenario> new_test_scenario(const TestArguments& a) {
     consumer::Scenario scenario;
     scenario.workers = 2;
-    if (a.worker.empty() && a.loose_worker.empty())
+    if (a.worker.empty() && a.loose_worker.empty() && !a.lambda.enabled && !a.lambda.handler)
         return wrong_test_usage("give the worker's command after --, such as: -- python3 worker.py");
     if (a.input.sends.empty() && !a.produce && !a.setup)
         return wrong_test_usage("the workers need messages: give --send FILE or --produce CMD");
@@ -89,8 +91,9 @@ Result<consumer::Scenario> test_scenario(const TestArguments& a) {
     Result<consumer::Scenario> scenario =
         a.replay_file.empty() ? new_test_scenario(a) : consumer::read_scenario(a.replay_file);
     if (!scenario) return scenario;
-    if (!a.worker.empty()) scenario->worker = a.worker;
-    if (!a.loose_worker.empty()) scenario->worker = a.loose_worker;
+    const auto worker = lambda::choose_worker(a.lambda, a.worker.empty() ? a.loose_worker : a.worker, scenario->worker);
+    if (!worker) return fail(worker.error());
+    scenario->worker = *worker;
     scenario->setup = a.setup.value_or(scenario->setup);
     scenario->produce = a.produce.value_or(scenario->produce);
     scenario->check = a.check.value_or(scenario->check);
@@ -186,13 +189,15 @@ int test_consumer(const TestArguments& a) {
 
     consumer::ExploreOptions options = a.explore;
     options.replay_command = [&a](const std::string& path) { return test_replay_command(a.limits, path); };
-    const auto run = [&runner](const consumer::Scenario& next) { return runner.run(next); };
+    lambda::TestRuns runs(this_program(), a.limits.command);
+    const auto run = [&](const consumer::Scenario& next) { return runs.review(next, runner.run(runs.runnable(next))); };
     const auto show = [&printer](const consumer::Progress& progress) { printer.show(progress); };
     consumer::Report report = a.replay_file.empty() && a.rules.empty()
                                   ? consumer::explore(options, *scenario, run, show)
                                   : consumer::replay(options, *scenario, a.replay_file, run, show);
     printer.clear();
     for (const std::string& note : runner.notes()) report.notes.push_back(note);
+    runs.add_notes(report.notes);
     if (scenario->check.empty() && scenario->state.empty() && report.status == consumer::Status::passed)
         report.notes.emplace_back("Without --state or --check, a pass shows only that the queues were drained.");
     const bool written = write_test_reports(a, report);
@@ -328,6 +333,7 @@ void add_test_command(CLI::App& app, Command& chosen, std::vector<std::string> w
     command->add_flag("--duplicates", a->duplicates, "also send an input twice, as a producer that retries does");
     command->add_flag("--hangs", a->explore.hangs,
                       "also leave calls unanswered; each takes the worker's timeout in real time");
+    add_lambda_options(*command, a->lambda);
     CLI::Option* rule = command->add_option("--rule", a->rules,
                                             "run only a scenario with this rule, such as 'on delete orders/1 before: "
                                             "kill'; may be repeated");

@@ -1,6 +1,6 @@
 # Decoders of outside bytes. Every target is a test that replays its corpus and deterministic mutations
 # (replay.cc); with -DQUERN_FUZZ=ON and clang each is a libFuzzer program as well, fuzz_NAME.
-set(fuzzed quern_cli quern_daemon quern_sim_tools quern_memory_disk)
+set(fuzzed quern_cli quern_daemon quern_lambda quern_memory_disk)
 
 function(quern_fuzz name mutations)
     set(source ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/${name}_fuzz.cc)
@@ -54,6 +54,7 @@ quern_fuzz(plan 2000)
 quern_fuzz(scenario 2000)
 quern_fuzz(gateway_request 2000)
 quern_fuzz(relay 2000)
+quern_fuzz(lambda 2000)
 quern_fuzz(history 2000)
 quern_fuzz(campaign_part 2000)
 quern_fuzz(config 1000)
