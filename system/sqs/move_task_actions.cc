@@ -36,8 +36,14 @@ protected:
         json.text("sourceArn", caller_.arn_of(source_));
         return to_base64(json.take());
     }
+    // The first partition keeps the tasks, so the others need no leader. If it has none, the catalogue responds.
+    Step ask_for_tasks() const { return ask(source_, wire::queue_record_request); }
+    bool lacks_tasks(const wire::Response& response) {
+        return response.group && !response.leader && !std::exchange(waits_for_leader_, true);
+    }
 
     std::string source_;
+    bool waits_for_leader_ = false;
 };
 
 // SQS refuses more than the cluster does, so this looks at the queues first. A user who may not look goes on without.
@@ -115,7 +121,7 @@ public:
         if (fault || source_.empty())
             return Fault{FaultKind::invalid_parameter_value, "Value for parameter TaskHandle is invalid."};
         if (is_foreign(source_)) return no_such_resource("SourceArn");
-        return ask(source_, wire::QueueStatusRequest{});
+        return ask_for_tasks();
     }
     Step answered(const wire::Response& response) override {
         if (const auto* cancelled = std::get_if<wire::RedriveResponse>(&response.body)) {
@@ -124,6 +130,7 @@ public:
         }
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
         if (status == nullptr) return misunderstood();
+        if (lacks_tasks(response)) return ask(source_, wire::QueueStatusRequest{});
         is_cancelling_ = true;
         for (const queue::Redrive& redrive : status->transfers.redrives) {
             if (id_of(status->record.id, redrive.id) == task_)
@@ -165,12 +172,13 @@ public:
         source_ = read_queue(input, "SourceArn", input.required("SourceArn"));
         count_ = static_cast<size_t>(
             input.number("MaxResults", {1, 10, "Must be between 1 and 10, if provided."}).value_or(1));
-        return ask(source_, wire::QueueStatusRequest{});
+        return ask_for_tasks();
     }
     Step answered(const wire::Response& response) override {
         static constexpr Collection results{"Results", "ListMessageMoveTasksResultEntry"};
         const auto* status = std::get_if<wire::QueueStatusResponse>(&response.body);
         if (status == nullptr) return misunderstood();
+        if (lacks_tasks(response)) return ask(source_, wire::QueueStatusRequest{});
         const std::vector<queue::Redrive>& all = status->transfers.redrives;
         output_.begin(results);
         for (size_t i = 0; i < std::min(count_, all.size()); ++i) write(status->record.id, all[all.size() - 1 - i]);

@@ -17,7 +17,10 @@ struct RedriveOptions {
 };
 
 Result<std::vector<queue::Redrive>> redrives_of(Session& session, const std::string& queue) {
-    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
+    // The first partition keeps the redrives, so the others need no leader.
+    auto status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::queue_record_request));
+    if (status && !status->leader)
+        status = session.ask_for<wire::QueueStatusResponse>(on_queue(queue, wire::QueueStatusRequest{}));
     if (!status) return fail(std::move(status.error()));
     return std::move(status->transfers.redrives);
 }

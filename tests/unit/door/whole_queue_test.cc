@@ -137,6 +137,18 @@ TEST_F(WholeQueue, a_redrive_waits_for_a_partition_and_for_its_destination_and_s
     EXPECT_EQ(live("target"), 12U);
 }
 
+TEST_F(WholeQueue, a_move_task_is_listed_and_cancelled_without_a_further_partition_but_not_without_the_first) {
+    const auto partitions = library.status("q").parts;
+    ASSERT_EQ(start(1), ErrorCode::ok);
+    cut({partitions.at(2).group});
+    const std::string source = R"("SourceArn":")" + queue_arn("q") + '"';
+    QueueCalls sqs(*this);
+    const std::string handle = sqs.call("ListMessageMoveTasks", source).field("TaskHandle");
+    EXPECT_SAYS(sqs.call("CancelMessageMoveTask", R"("TaskHandle":")" + handle + '"'), "MessagesMoved");
+    cut({partitions.at(0).group});
+    EXPECT_GE(sqs.call("ListMessageMoveTasks", source).status, 500);
+}
+
 TEST_F(WholeQueue, a_redrive_fails_if_it_fails_in_any_partition) {
     ASSERT_EQ(start(1), ErrorCode::ok);
     await_second_share();
