@@ -115,6 +115,10 @@ void Courier::refused(const Known& queue, const wire::Forward& request, Answered
         code == ErrorCode::insufficient_storage || code == ErrorCode::queue_full || code == ErrorCode::queue_paused;
     if (lacks_room && &queue == &target_ && given_up_ == ErrorCode::ok) return give_up_batch(code);
     const bool disagrees = code == ErrorCode::stale_catalogue || code == ErrorCode::needs_attributes;
+    if (!disagrees && &queue == &partition_) {
+        hold(true);  // dead letters need not wait for that partition
+        return ask_for_work();
+    }
     if (!disagrees || ++corrections_ > context_.env.tuning.change_corrections_max) return end();
     if (code == ErrorCode::stale_catalogue) return read_source();
     wire::Forward ensure{request.header, {}};

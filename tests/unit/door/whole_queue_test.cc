@@ -149,6 +149,22 @@ TEST_F(WholeQueue, a_move_task_is_listed_and_cancelled_without_a_further_partiti
     EXPECT_GE(sqs.call("ListMessageMoveTasks", source).status, 500);
 }
 
+TEST_F(WholeQueue, dead_letters_move_while_a_redrive_waits_for_a_partition) {
+    const auto partitions = library.status("q").parts;
+    const GroupId target = library.status("target").record.group;
+    const GroupId waited_for = partitions.at(partitions.at(1).group == target ? 2 : 1).group;
+    library.get<wire::QueueResponse>(
+        "q", wire::SetAttributesRequest{{.receives_max = 1},
+                                        metadata::attribute_bit("receives_max") | metadata::dead_letter_queue_bit,
+                                        metadata::QueuePolicies{.dead_letter_queue = "target"}});
+    ASSERT_EQ(start(5), ErrorCode::ok);
+    cut({waited_for});
+    world.run_for(Duration::seconds(10));
+    LibraryCalls(*this, "producer").call("q", send_request("poison"));  // a new client begins at the first partition
+    for (int i = 0; i < 20; ++i) library.call("q", wire::ReceiveRequest{1, 0, 0}, partitions.at(0).id);
+    EXPECT_TRUE(until([this] { return std::ranges::count(library.peek_all("target"), "poison/0") == 1; }));
+}
+
 TEST_F(WholeQueue, a_redrive_fails_if_it_fails_in_any_partition) {
     ASSERT_EQ(start(1), ErrorCode::ok);
     await_second_share();
