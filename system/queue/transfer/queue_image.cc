@@ -141,13 +141,17 @@ Result<QueueImageParts> GroupState::Impl::image_of(QueueId id, MessageSeq conten
         return !session->results.empty() && session->expires_max >= time;
     };
     state.sdk_calls = sdk_calls_of(*queue);
-    const bool unused = queue->data().counters.live() == 0 &&
+    const QueueData& data = queue->data();
+    // The first partition may not have counted the end of this one's share yet.
+    constexpr int64_t share_report_ms = 60'000;
+    const bool owes_count =
+        data.extras && !data.extras->redrives.empty() && time < data.extras->redrive_due.plus_ms(share_report_ms);
+    const bool unused = data.counters.live() == 0 && !owes_count &&
                         std::ranges::none_of(state.sessions.sessions, may_repeat) &&
                         !need_their_partition(state.sdk_calls);
     state.queues.push_back({id, queue->share()});
     Result<QueueImageParts> parts = encode_parts(std::move(state), contents_from);
     if (parts) parts->unused = unused;
-    const QueueData& data = queue->data();
     if (parts && unused) parts->totals = totals_of(data.counters, data.extras ? data.extras->moved : 0);
     // A balancer that takes over a move does not know of the pre-copy. If the contents leave no room for the replies, it
     // gets them first.

@@ -60,6 +60,16 @@ TEST_F(RedriveShares, are_in_a_snapshot) {
     EXPECT_EQ(turn(), third);
 }
 
+TEST_F(RedriveShares, keep_an_empty_partition_until_they_can_have_been_counted) {
+    apply(orders, TakeShare{1, "target", 0, MessageSeq(1), alice});
+    version = version.next();
+    apply(orders, SealQueue{});
+    EXPECT_FALSE(group.image_of(orders, MessageSeq{UINT64_MAX}).value().unused);
+    now += 61'000;
+    tick();
+    EXPECT_TRUE(group.image_of(orders, MessageSeq{UINT64_MAX}).value().unused);
+}
+
 TEST_F(RedriveShares, do_not_begin_after_they_were_cancelled) {
     send_many(3);
     apply(orders, TakeShare{4, "target", 0, MessageSeq(3), alice, true});
