@@ -485,9 +485,8 @@ std::string Node::reason_not_ready() const {
     if (host_ != nullptr && host_->reporter().is_without_time())
         return "clock: there is no cluster time without a majority of clocks that agree";
     if ((found & awaits_level) != 0) return metadata::held_expiry_advice;
-    if (balancer_ != nullptr && !balancer_->stats().catalogue_fresh) {
+    if (balancer_ != nullptr && !balancer_->stats().catalogue_fresh)
         return "balancer: the metadata group cannot be reached";
-    }
     return {};
 }
 
