@@ -45,7 +45,7 @@ Result<Endpoint> read_server(std::string_view text, uint16_t default_port) {
     if (text.find(',') != nowhere) return consumer::invalid("names several servers; give one");
     const std::string host = text.starts_with(':') && !text.starts_with("::") ? "localhost" : "";
     Result<Endpoint> server = parse_endpoint(host + std::string(text), default_port);
-    if (server) return server;
+    if (server && server->port != 0) return server;
     return consumer::invalid("must hold HOST:PORT, or a URL with a TCP address such as postgres://localhost:5432/test");
 }
 
