@@ -43,7 +43,8 @@ void review_leases(const RunState& run, std::vector<std::string>& warnings) {
 void review_dead_letters(const RunState& run, consumer::RunResult& result) {
     const std::set<consumer::MessageName>& dead = run.habits.dead_letters;
     if (dead.empty()) return;
-    const bool is_checked = !run.scenario.check.empty() || !run.scenario.state.empty();
+    // A state is only compared with other runs, and a handler that always fails leaves the same one in each.
+    const bool is_checked = !run.scenario.check.empty();
     const bool deleted_any = std::ranges::any_of(run.ledger.leases(), [&dead](const auto& entry) {
         return entry.second.message->deleted_delivery != 0 && !dead.contains(entry.second.message->name);
     });

@@ -55,7 +55,7 @@ uint32_t big_endian_at(std::string_view bytes, size_t at) {
     return value;
 }
 
-std::string sql_command(std::string_view sql) {
+std::string next_sql_word(std::string_view& sql) {
     while (!sql.empty() && !is_ascii_letter(sql[0])) {
         if (sql.starts_with("--") || sql.starts_with("/*")) {
             take_through(sql, sql[0] == '-' ? "\n" : "*/");
@@ -64,6 +64,15 @@ std::string sql_command(std::string_view sql) {
         }
     }
     return leading_word(sql);
+}
+
+// A query may hold a whole transaction.
+std::string sql_command(std::string_view sql) {
+    std::string first = next_sql_word(sql);
+    if (first != "BEGIN") return first;
+    take_through(sql, ";");
+    const std::string second = next_sql_word(sql);
+    return second.empty() ? first : second;
 }
 
 // Reads "*2\r\n" or "$5\r\n".

@@ -34,6 +34,11 @@ constexpr std::array<KnownScheme, 14> known_schemes{{{"http", 80},
                                                      {"amqps", 5671, true},
                                                      {"memcached", 11211}}};
 
+// As libpq, asyncpg, node-postgres and JDBC spell it.
+constexpr std::array<std::string_view, 8> tls_parameters = {
+    "sslmode=require", "sslmode=verify", "sslmode=no-verify", "ssl=true",
+    "ssl=1",           "ssl=require",    "ssl=verify",        "channel_binding=require"};
+
 // Also knows "jdbc:postgresql" and "postgresql+psycopg2".
 KnownScheme find_scheme(std::string_view text) {
     const std::string name = to_lower_ascii(text.substr(0, text.find('+')).substr(text.starts_with("jdbc:") ? 5 : 0));
@@ -61,6 +66,15 @@ size_t keyword_end(std::string_view text, size_t begin) {
     return std::min(text.find_first_of(" ;", begin), text.size());
 }
 
+// A certificate names its host.
+std::string relay_host(std::string_view host, bool verifies) {
+    return verifies && host == "localhost" ? "localhost" : "127.0.0.1";
+}
+
+bool asks_for_tls(std::string_view value) {
+    return std::ranges::any_of(tls_parameters, [value](std::string_view part) { return value.find(part) != nowhere; });
+}
+
 Result<DependencyAddress> read_keywords(std::string text) {
     const size_t colon = text.find(':');
     const bool has_driver = colon < text.find('=');
@@ -71,7 +85,7 @@ Result<DependencyAddress> read_keywords(std::string text) {
     }
     const size_t host_at = find_keyword(text, "host=");
     std::string host = text.substr(host_at, keyword_end(text, host_at) - host_at);
-    text.replace(host_at, host.size(), "127.0.0.1");
+    text.replace(host_at, host.size(), relay_host(host, asks_for_tls(text)));
     const size_t port_at = find_keyword(text, "port=");
     if (port_at == nowhere) return consumer::invalid("has no port=");
     const size_t port_end = keyword_end(text, port_at);
@@ -92,8 +106,7 @@ Result<DependencyAddress> read_url(std::string_view text) {
         --end;
     }
     return read_server(text.substr(begin, end - begin), scheme.port).map([&](const Endpoint& server) {
-        // A certificate names its host.
-        const char* host = scheme.tls && server.host == "localhost" ? "localhost:" : "127.0.0.1:";
+        const std::string host = relay_host(server.host, scheme.tls || asks_for_tls(text)) + ":";
         return DependencyAddress{server, scheme.tls, std::string(text.substr(0, begin)) + host,
                                  std::string(text.substr(end))};
     });
@@ -109,7 +122,7 @@ Result<DependencyAddress> parse_dependency_address(std::string_view value) {
         return consumer::invalid("has an address among its parameters, which would bypass the relay");
     const bool has_keywords = !has("://") && find_keyword(value, "host=") != nowhere;
     Result<DependencyAddress> address = has_keywords ? read_keywords(std::string(value)) : read_url(value);
-    if (address) address->requires_tls |= has("sslmode=require") || has("sslmode=verify") || has("ssl=true");
+    if (address) address->requires_tls |= asks_for_tls(value);
     return address;
 }
 

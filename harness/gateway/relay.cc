@@ -17,6 +17,11 @@ constexpr std::string_view http_refusal =
     "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nContent-Length: 22\r\nConnection: close\r\n\r\n"
     "Injected by quern-sim\n";
 
+// "100 Continue" comes before the request has any effect.
+bool asks_for_body(std::string_view bytes) {
+    return bytes.starts_with("HTTP/1.1 100") && bytes.find("\r\n\r\n") + 4 == bytes.size();
+}
+
 }  // namespace
 
 class Relay::Link {
@@ -125,7 +130,7 @@ private:
 
     void on_server_bytes(std::string_view bytes) {
         client_.pending += bytes;
-        if (bytes.empty() || server_.held) return;
+        if (bytes.empty() || server_.held || asks_for_body(bytes)) return;
         awaits_response_ = false;
         if (half_closed_) close_after(half_closed_rest_wait);
         if (!std::exchange(announced_, false)) return;

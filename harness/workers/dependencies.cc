@@ -18,6 +18,13 @@ bool environment_requires_tls() {
     return mode == "require" || mode.starts_with("verify");
 }
 
+// Only some drivers read PGPORT, so the workers and the other commands could reach different servers.
+bool has_ambiguous_port(std::string_view value, const Endpoint& server) {
+    const char* port = std::getenv("PGPORT");
+    return server.port == 5432 && value.find("5432") == std::string_view::npos && port != nullptr && *port != '\0' &&
+           std::string_view(port) != "5432";
+}
+
 }  // namespace
 
 Result<std::vector<gateway::Dependency>> find_dependencies(const std::vector<std::string>& variables,
@@ -30,6 +37,9 @@ Result<std::vector<gateway::Dependency>> find_dependencies(const std::vector<std
                 fmt::format("--dependency {}: the variable is not set; export it first", variable));
         Result<gateway::DependencyAddress> address = gateway::parse_dependency_address(value);
         if (!address) return consumer::invalid(fmt::format("--dependency {} {}", variable, address.error().detail));
+        if (has_ambiguous_port(value, address->server))
+            return consumer::invalid(
+                fmt::format("--dependency {} has no port, and PGPORT is set; add the port", variable));
         if (is_wildcard(address->server.host))
             address->server.host = address->server.host == "0.0.0.0" ? "127.0.0.1" : "::1";
         if (!allows_remote && !is_loopback(address->server.host)) {

@@ -68,7 +68,11 @@ def charge(message):
     """Posts the body to $PAYMENTS_URL, and returns the status."""
     address, _, path = os.environ["PAYMENTS_URL"].removeprefix("http://").partition("/")
     with socket.create_connection(address.split(":")) as connection:
-        connection.sendall(f"POST /{path} HTTP/1.1\r\nKey: {message['Body']}\r\nConnection: close\r\n\r\n".encode())
+        head = f"POST /{path} HTTP/1.1\r\nKey: {message['Body']}\r\nConnection: close\r\n"
+        if "expect" in MODES:
+            connection.sendall(f"{head}Expect: 100-continue\r\nContent-Length: 1\r\n\r\n".encode())
+            connection.recv(100)
+        connection.sendall(b"x" if "expect" in MODES else f"{head}\r\n".encode())
         return int(connection.makefile("rb").read().split()[1])
 
 

@@ -12,7 +12,11 @@ QUICK = ["--no-confirm", "--no-shrink", "--seeds", "0"]
 
 
 class Payments(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
     def do_POST(self):
+        with open(self.server.folder / "bodies", "ab") as bodies:
+            bodies.write(self.rfile.read(int(self.headers.get("Content-Length", 0))))
         (self.server.folder / self.headers["Key"]).touch()
         self.send_response(200)
         self.end_headers()
@@ -33,6 +37,11 @@ class Verdicts(Case):
     def test_a_state_that_never_repeats_is_inconclusive(self):
         self.says_once(3, "--state differs between two runs", *ORDERS, "--state", "date +%s%N", "--", *WORKER)
 
+    def test_an_equal_state_proves_nothing_if_the_handler_never_succeeds(self):
+        (self.here / "orders.txt").write_text("poison\n")
+        self.says_once(3, "the handler never succeeded", *ORDERS, "--dead-letter-queue", "dead", "--max-receives", "1",
+                       "--state", "echo nothing", *KILL, *QUICK, "--", *WORKER)
+
     def test_an_input_is_repeated_only_on_request(self):
         output = self.sim(1, *ORDERS, "--check", ONCE, "--duplicates", *QUICK, "--", *WORKER)
         self.assertIn("FAILED repeated-input", output)
@@ -47,12 +56,22 @@ class Verdicts(Case):
                  "--rule", "on send orders before: error", "--", *WORKER)
         self.assertEqual(len(self.lines("starts")), 2)
 
-    def test_an_ignored_http_error_is_found_without_showing_the_key(self):
+    def serve_payments(self):
         server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Payments))
         server.folder = self.here / "charges"
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
         self.env["PAYMENTS_URL"] = f"http://127.0.0.1:{server.server_port}/charge?key=secret"
+
+    def test_100_continue_is_not_the_response_that_gets_lost(self):
+        self.serve_payments()
+        output = self.sim(1, *ORDERS, "--dependency", "PAYMENTS_URL", "--setup", "rm -rf charges; mkdir charges",
+                          "--rule", "on call PAYMENTS_URL command=POST after: drop",
+                          "--state", "wc -c < charges/bodies", *QUICK, "--", *WORKER, "charge", "expect")
+        self.assertIn("  + 3\n", output)
+
+    def test_an_ignored_http_error_is_found_without_showing_the_key(self):
+        self.serve_payments()
         options = [*ORDERS, "--dependency", "PAYMENTS_URL", "--setup", "rm -rf charges; mkdir charges", "--check",
                    "test -e charges/a", "--rule", "on call PAYMENTS_URL command=POST before: error", *QUICK]
         output = self.sim(1, *options, "--", *WORKER, "charge", "ignore-status")
@@ -73,6 +92,8 @@ class Verdicts(Case):
                                f"redis://:secret@127.0.0.1:{unused.getsockname()[1]}": "cannot connect to"}.items():
             self.env["STORE"] = value
             self.assertNotIn("secret", self.says_once(2, message, *options))
+        self.env |= {"STORE": "postgres://db.invalid/test", "PGPORT": "5433"}
+        self.says_once(2, "has no port, and PGPORT is set", *options)
         self.assertFalse((self.here / "started").exists())
 
 

@@ -29,6 +29,17 @@ TEST(DependencyAddress, only_host_and_port_change) {
     EXPECT_EQ(relayed("u:p@tcp(db:3306)/shop"), "db:3306 u:p@tcp(127.0.0.1:9)/shop");
 }
 
+TEST(DependencyAddress, a_client_that_asks_for_tls_gets_it_under_the_name_in_the_certificate) {
+    for (const std::string parameter : {"sslmode=verify-full", "ssl=require", "ssl=1", "channel_binding=require"}) {
+        EXPECT_TRUE(parse_dependency_address("postgres://localhost/x?" + parameter)->requires_tls) << parameter;
+        EXPECT_EQ(relayed("postgres://localhost/x?" + parameter),
+                  "localhost:5432 postgres://localhost:9/x?" + parameter);
+    }
+    EXPECT_EQ(relayed("host=localhost sslmode=verify-full"),
+              "localhost:5432 host=localhost port=9 sslmode=verify-full");
+    EXPECT_FALSE(parse_dependency_address("postgres://localhost/x?sslmode=prefer")->requires_tls);
+}
+
 TEST(DependencyAddress, an_error_does_not_quote_the_value) {
     for (const char* value : {"secret", "postgres:///secret", "postgres://u:secret@a,b/x", "other://u:secret@db",
                               "postgres://u:secret@localhost/x?host=db", "host=/run/secret", "db:99999/secret"}) {
@@ -46,6 +57,8 @@ TEST(CommandReader, names_simple_and_prepared_statements_but_not_the_login) {
     EXPECT_EQ(reader.read(postgres_message('Q', "/* note */ commit\0"s)).command, "COMMIT");
     EXPECT_EQ(reader.read(postgres_message('P', "one\0-- note\nINSERT INTO t\0"s)).command, "PREPARE");
     EXPECT_EQ(reader.read(postgres_message('Q', "BEGIN\0"s) + postgres_message('B', "\0one\0"s)).command, "INSERT");
+    EXPECT_EQ(reader.read(postgres_message('Q', "/* a;b */ BEGIN; UPDATE t SET a = 1; COMMIT\0"s)).command, "UPDATE");
+    EXPECT_EQ(reader.read(postgres_message('Q', "BEGIN READ WRITE;\0"s)).command, "BEGIN");
 }
 
 TEST(CommandReader, spoils_only_a_single_redis_command) {
