@@ -6,6 +6,7 @@ import signal
 import subprocess
 import time
 import unittest
+from unittest import mock
 
 import boto3
 import botocore.exceptions
@@ -34,11 +35,22 @@ class OneNode(SiteTest):
         settings = "".join(f'{key} = "{value}"\n' for key, value in queue_kinds.SETTINGS.items())
         config.write_text(settings + config.read_text())
         cls.site.start()
+        cls.admin_environment = dict(cls.site.environment)
         if queue_kinds.KIND == "account":
             user = cls.site.json("user", "create", "tenant", "--account", queue_kinds.ACCOUNT)
             cls.site.quern("user", "grant", "tenant", "all")
             cls.site.environment.update(QUERN_KEY=user["key"], QUERN_SECRET_FILE=str(cls.site.folder / "tenant.secret"))
             write_secret(cls.site.folder / "tenant.secret", user["secret"])
+
+    def as_admin(self):
+        """For commands about the whole cluster, which a user of another account may not run."""
+        return mock.patch.dict(self.site.environment, self.admin_environment, clear=True)
+
+    def make_user(self, name, grant):
+        with self.as_admin():
+            user = self.site.json("user", "create", name, "--account", queue_kinds.ACCOUNT)
+            self.site.quern("user", "grant", name, grant)
+        return user["key"], user["secret"]
 
     def queue(self, *options, suffix="", lines=""):
         """Creates a queue that is named after the test."""
@@ -67,7 +79,7 @@ class OneNode(SiteTest):
 
 class SendLines(OneNode):
     def test_empty_input_needs_a_queue_that_exists(self):
-        key, secret = self.site.make_user("only-sends", "send")
+        key, secret = self.make_user("only-sends", "send")
         (self.site.folder / "sender.secret").touch(0o600)
         (self.site.folder / "sender.secret").write_text(secret)
         queues = self.queue(), self.queue("--content-deduplication", "on", suffix=".fifo")
@@ -149,6 +161,7 @@ class SendLines(OneNode):
         self.await_count(queue, "ready", 1)
         node = self.site.nodes[0].pid()
         os.kill(node, signal.SIGSTOP)
+        self.enterContext(self.as_admin())
         self.addCleanup(self.site.await_health)
         self.addCleanup(os.kill, node, signal.SIGCONT)
         feed(sender, "2\n3\n")
@@ -248,8 +261,15 @@ class Receive(OneNode):
 class Counts(OneNode):
     def test_lost_output_is_a_failure(self):
         queue = self.queue(lines=numbers(1, 100_000))
-        for words in "queue list", f"peek {queue}", f"--json send {queue} x", "events --follow", "top", "--help":
-            self.refused(self.shell(f"timeout 60 quern {words} >/dev/full"), 1, "cannot write to standard output")
+
+        def loses_output(*commands):
+            for words in commands:
+                self.refused(self.shell(f"timeout 60 quern {words} >/dev/full"), 1, "cannot write to standard output")
+
+        account = f" --account {queue_kinds.QUALIFIER[:-1]}" if queue_kinds.QUALIFIER else ""
+        loses_output("queue list" + account, f"peek {queue}", f"--json send {queue} x", "--help")
+        with self.as_admin():
+            loses_output("events --follow", "top")
         self.refused(self.shell("quern --json queue show nowhere >/dev/full"), 1, "queue_does_not_exist")
 
     def test_json_text_and_metrics_have_the_same_counters_in_their_released_order(self):
@@ -266,7 +286,9 @@ class Counts(OneNode):
         shown = self.site.quern("queue", "show", queue).stdout.splitlines()
         self.assertEqual([tuple(line.split()) for line in shown[-11:]],
                          [(name, str(count)) for name, count in expected])
+        queue = queue.removeprefix(queue_kinds.QUALIFIER)
         page = fetch(f"{self.site.nodes[0].url()}/metrics/queues?prefix={queue}")[1]
+        page = page.replace(queue_kinds.METRIC_LABELS, "")
         series = re.findall(rf'^quern_queue_(\w+){{queue="{queue}",?(.*)}} (\d+)$', page, re.M)
         self.assertEqual([name for name, _, _ in series[10:]],
                          ["oldest_seconds", "bytes", "consumers", "late_deletes_ignored_total"])
@@ -297,8 +319,10 @@ class Counts(OneNode):
         for words, why in ((["--visibility", "30s"], "visibility is 1m, not 30s"), (["--tag", "a=b"], "these tags"),
                            (["--partitions", 2], "partitions is 8, not 2")):
             self.refused(self.site.quern("queue", "create", queue, *words, check=False), 1, why)
-        key, secret = self.site.make_user("creator", "all")
-        sqs = boto3.client("sqs", "us-east-1", endpoint_url=f"http://{self.site.nodes[0].host}:9324",
+        key, secret = self.make_user("creator", "all")
+        region = queue_kinds.REGION if queue_kinds.KIND == "region" else "us-east-1"
+        queue = queue.removeprefix(queue_kinds.QUALIFIER)
+        sqs = boto3.client("sqs", region, endpoint_url=f"http://{self.site.nodes[0].host}:9324",
                            aws_access_key_id=key, aws_secret_access_key=secret)
         self.addCleanup(sqs.close)
         self.assertIn(queue, sqs.create_queue(QueueName=queue, Attributes={"VisibilityTimeout": "60"})["QueueUrl"])
@@ -314,6 +338,7 @@ class Counts(OneNode):
         self.assertEqual((redrive["state"], self.site.counters(target)["ready"]), ("cancelled", moved))
 
     def test_events_name_who_did_it_in_a_sentence(self):
+        self.enterContext(self.as_admin())
         self.site.quern("backup", "create", "saved")
         until(lambda: "A backup was completed by admin" in self.site.quern("events").stdout, "it is an event", 10)
 

@@ -12,6 +12,7 @@ ACCOUNT = "111122223333" if KIND == "account" else "000000000000"
 REGION = "eu-west-1"
 SETTINGS = {"sqs_region": "us-east-1"} if KIND == "region" else {}  # of the nodes
 QUALIFIER = f"{REGION}:{ACCOUNT}:" if KIND == "region" else ""  # of a name on the command line
+METRIC_LABELS = {"account": f',account="{ACCOUNT}"', "region": f',account="{ACCOUNT}",region="{REGION}"'}.get(KIND, "")
 URL_PATH = f"/{REGION}.{ACCOUNT}/" if KIND == "region" else f"/{ACCOUNT}/"
 
 
