@@ -487,8 +487,10 @@ TEST_F(CatalogueChecks, a_redrive_needs_a_fitting_source_and_destination) {
     EXPECT_TRUE(reports("Q21: the error invalid_argument"));
     take_back();
     set(Attribute::partitions, 2, "dead");
-    redrives(OpKind::redrive, {redrive(1)});
-    EXPECT_TRUE(reports("Q21: a request was accepted although the queue is partitioned"));
+    Operation& partitioned = redrives(OpKind::redrive, {redrive(1)});
+    EXPECT_TRUE(is_legal());
+    reject(partitioned, ErrorCode::invalid_argument);
+    EXPECT_TRUE(reports("Q21: the error invalid_argument"));
 }
 
 }  // namespace

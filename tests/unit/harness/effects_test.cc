@@ -357,7 +357,7 @@ TEST(StatusEffects, a_status_or_purge_may_skip_a_closed_partition_only_if_it_is_
     }
 }
 
-TEST(StatusEffects, bytes_are_summed_over_the_partitions) {
+TEST(StatusEffects, bytes_and_totals_are_summed_over_the_partitions) {
     LoggedHistory h;
     h.open(2, 9);
     h.logged_send(10, "a", 1);
@@ -367,8 +367,11 @@ TEST(StatusEffects, bytes_are_summed_over_the_partitions) {
     status.at.queue = QueueId(7);
     status.counters.ready = 2;
     for (const uint64_t bytes : {1u, 2u, 3u}) {
-        status.counters.live_bytes = bytes;
-        EXPECT_EQ(h.violated(), bytes == 2 ? "" : "Q14") << bytes;
+        for (const uint64_t sent : {1u, 2u, 3u}) {
+            status.counters.live_bytes = bytes;
+            status.counters.sent = sent;
+            EXPECT_EQ(h.violated(), bytes == 2 && sent == 2 ? "" : "Q14") << bytes << " bytes, " << sent << " sent";
+        }
     }
 }
 
