@@ -110,7 +110,9 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
     const auto status = request_to<wire::QueueStatusResponse>(site.calls(), name, wire::QueueStatusRequest{});
     if (!found || !status) return wrong("it cannot be read: " + (found ? status.error() : found.error()).to_string());
     const QueueRecord& is = status->record;
-    const std::vector<BackedUpMessage> saved = messages_in(contents, was);
+    std::vector<BackedUpMessage> saved = messages_in(contents, was);
+    if (was.parts.all.size() > 1)
+        std::ranges::sort(saved, {}, [](const BackedUpMessage& one) { return std::pair(one.sent, one.id); });
     QueueAttributes attributes = was.attributes;
     uint64_t bytes = 0;
     ClusterTime oldest = ClusterTime::never();

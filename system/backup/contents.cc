@@ -49,30 +49,42 @@ const metadata::QueueRecord& Contents::whole_of(QueueId part) const {
     return record.is_further_part() ? *catalogue_.find_queue(record.parts.all.front().id) : record;
 }
 
+void Contents::read_ahead(const std::function<bool(const Manifest::Page&)>& is_needed) const {
+    std::vector<std::string> names;
+    for (const Manifest::Page& page : manifest_.pages) {
+        if (is_needed(page)) names.push_back(data_name(page.sha256));
+    }
+    store_->read_ahead(names);
+}
+
+Result<std::vector<queue::SavedMessage>> Contents::read(const Manifest::Page& page, std::string& bytes) const {
+    Result<std::string> data = get_data(*store_, page.sha256);
+    if (!data) return fail(data.error());
+    bytes = std::move(*data);
+    std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(as_bytes(bytes));
+    if (!messages) return made_by_newer_version();
+    return std::move(*messages);
+}
+
 Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* only) const {
     std::map<QueueId, MessageSeq> last;
     uint64_t count = 0;
-    std::vector<Manifest::Page> pages;
-    std::vector<std::string> names;
-    for (const Manifest::Page& page : manifest_.pages) {
+    const auto is_needed = [only](const Manifest::Page& page) {
         const auto is_in_page = [&page](QueueId id) { return page.covers(id); };
-        if (only != nullptr && !is_in_page(only->id) &&
-            std::ranges::none_of(only->parts.all, is_in_page, &metadata::Parts::Part::id))
-            continue;
-        pages.push_back(page);
-        names.push_back(data_name(page.sha256));
-    }
-    store_->read_ahead(names);
-    for (const Manifest::Page& page : pages) {
-        const Result<std::string> bytes = get_data(*store_, page.sha256);
-        if (!bytes) return fail(bytes.error());
-        std::optional<std::vector<queue::SavedMessage>> messages = queue::decode_page(as_bytes(*bytes));
+        return only == nullptr || is_in_page(only->id) ||
+               std::ranges::any_of(only->parts.all, is_in_page, &metadata::Parts::Part::id);
+    };
+    read_ahead(is_needed);
+    std::string bytes;
+    for (const Manifest::Page& page : manifest_.pages) {
+        if (!is_needed(page)) continue;
+        Result<std::vector<queue::SavedMessage>> messages = read(page, bytes);
+        if (!messages) return fail(messages.error());
         const auto fits = [&](const queue::SavedMessage& message) {
             const metadata::QueueRecord* record = catalogue_.find_queue(message.id.queue);
             return record != nullptr && record->state == metadata::QueueStateKind::active && page.covers(record->id) &&
                    std::exchange(last[record->id], message.id.seq) < message.id.seq;
         };
-        if (!messages) return made_by_newer_version();
         if (!std::ranges::all_of(*messages, fits))
             return damaged(*store_, data_name(page.sha256) + " is inconsistent with the rest of the backup");
         count += messages->size();

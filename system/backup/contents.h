@@ -27,6 +27,11 @@ public:
     // Returns the queue of which this id is one of the parts. The id is that of a message that was visited.
     const metadata::QueueRecord& whole_of(QueueId part) const;
 
+    // Tells the store that these pages will be read, in the manifest's order.
+    void read_ahead(const std::function<bool(const Manifest::Page&)>& is_needed) const;
+    // The result refers to `bytes`, which receives the page.
+    Result<std::vector<queue::SavedMessage>> read(const Manifest::Page& page, std::string& bytes) const;
+
     using Visit = std::function<Result<void>(std::vector<queue::SavedMessage>&)>;
     // Visits the messages page by page, always in the same order, in which those of a part rise. With `only`, it reads
     // just those of that queue. Stops at the first error; corrupt is that of a damaged backup.

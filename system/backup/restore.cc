@@ -6,6 +6,7 @@
 #include <set>
 
 #include "system/backup/differences.h"
+#include "system/backup/send_order.h"
 #include "system/base/partial_failure.h"
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
@@ -81,6 +82,8 @@ private:
         int64_t longer_ms = 0;    // is added to its retention
         bool is_closed = false;   // no earlier run has opened it
         bool is_overdue = false;  // no retention makes up for the time that it was closed
+        // The last message that an earlier run has stored, if the queue had partitions.
+        std::optional<wire::ReceivedMessage> stored{};
 
         ClusterTime without_lead(ClusterTime time) const { return time.plus_ms(-std::min(time.ms, lead_ms)); }
         ClusterTime new_send_time(ClusterTime sent) const {
@@ -96,6 +99,7 @@ private:
     Result<void> accept_late_deletes();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
+    Result<void> find_stored();
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
     Result<void> make_up_for_waiting();
@@ -301,12 +305,39 @@ Result<void> Restore::make_queues(bool with_messages, bool opens) {
     }
 }
 
-// The parts of a queue become one. The numbers follow from the order of the pages, so they are the same in each run.
+// A queue skips the numbers that it has. Releases up to 0.2.0 number a queue's partitions one after the other, so resuming
+// their work in send order would lose messages.
+Result<void> Restore::find_stored() {
+    for (auto& [id, filling] : fillings_) {
+        if (!filling.is_closed || catalogue_.find_queue(id)->parts.all.size() <= 1) continue;
+        const auto ask = [this, queue = filling.id](wire::Operation operation) -> Result<wire::Response> {
+            const Result<Calls::Answers> answers = calls_.ask_all({request_of(std::move(operation), queue)});
+            return answers ? Result<wire::Response>(answers->front()) : fail(answers.error());
+        };
+        const auto status = body_of<wire::QueueStatusResponse>(ask(wire::QueueStatusRequest{}));
+        if (!status) return fail(status.error());
+        if (status->counters.sent == 0) continue;
+        const auto last = body_of<wire::PeekResponse>(ask(wire::PeekRequest{MessageSeq(status->counters.sent)}));
+        if (!last) return fail(last.error());
+        if (!last->messages.empty()) filling.stored = last->messages.front().message;
+    }
+    return {};
+}
+
+// The partitions of a queue become one. The numbers follow from the order of the messages, so they are the same in each
+// run.
 Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
     std::map<QueueId, std::string> pages;
     for (queue::SavedMessage& message : messages) {
-        Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
+        const metadata::QueueRecord& whole = contents_.whole_of(message.id.queue);
+        Filling& filling = fillings_.at(whole.id);
         filling.last = filling.last.next();
+        if (filling.stored && filling.stored->seq == filling.last &&
+            filling.stored->content.text() != as_text(message.content)) {
+            return fail(Error(ErrorCode::unsupported_operation,
+                              "an earlier version of quern began to restore queue " + whole.name.name +
+                                  "; finish the restore with that version, or start again on a new cluster"));
+        }
         message.id = {filling.id, filling.last};
         message.target = {};
         message.due = filling.without_lead(message.due);
@@ -380,7 +411,8 @@ Result<Restored> Restore::run() {
     done = without_answers(calls_.ask_all(std::move(*users)));
     if (done && restored_.turned_on_late_deletes) done = accept_late_deletes();
     if (done) done = make_queues(true, false);
-    if (done) done = contents_.visit([this](std::vector<queue::SavedMessage>& messages) { return fill(messages); });
+    if (done) done = find_stored();
+    if (done) done = visit_in_send_order(contents_, std::bind_front(&Restore::fill, this));
     if (done) done = make_queues(false, true);
     if (done) done = make_up_for_waiting();
     if (done) done = confirm_expiry();
@@ -388,7 +420,7 @@ Result<Restored> Restore::run() {
     if (done) done = tell(Step::end_restore);
     if (done) return restored_;
     Error error = done.error();
-    if (error.code != ErrorCode::not_found)
+    if (error.code != ErrorCode::not_found && error.code != ErrorCode::unsupported_operation)
         error.detail = cause_of(error) + "; the restore is incomplete; run the same command again to resume it";
     return fail(std::move(error).with_outcome(Outcome::unknown).with_advice());
 }

@@ -112,6 +112,71 @@ TEST_F(Backup, parts_become_one_queue_that_is_open_at_every_balancer_when_the_re
     EXPECT_EQ(fresh.get<wire::QueueStatusResponse>("jobs", wire::QueueStatusRequest{}).counters.live(), sent);
 }
 
+struct PartitionedBackup : Backup {
+    void SetUp() override {
+        wire::CreateQueueRequest create{{.partitions = 3}, {}};
+        create.policies = metadata::QueuePolicies{.min_partitions = 3};
+        hot.make("jobs", create);
+        hot.make("plain");
+        hot.send("plain", "one");
+        const auto partitions = [this] {
+            return hot.get<wire::QueueStatusResponse>("jobs", wire::QueueStatusRequest{}).parts;
+        };
+        for (int i = 0; i < 100 && partitions().size() < 3; ++i) hot.pass(Duration::seconds(1));
+        for (size_t i = 0; i < count; ++i, hot.pass(Duration::milliseconds(20)))
+            hot.send("jobs", std::to_string(i) + std::string(i % 4 == 0 ? 400'000 : 0, ' '));
+        ASSERT_EQ(partitions().size(), 3u);
+        for (const auto& partition : partitions()) ASSERT_GT(partition.counters.ready, 1u);
+        ASSERT_TRUE(backup::create(hot.calls, store, {}));
+    }
+    // Stops the restore when `stored` messages are in the new cluster.
+    Result<Restored> restore_until(uint64_t stored) {
+        uint64_t read = 0;
+        const auto run_until = [&](Callback<bool()> done, Duration within) {
+            fresh.site.world().run_until(std::move(done), within);
+        };
+        Calls calls(fresh.site.add_client(), run_until, [&] { return read > stored; });
+        return restore(calls, Contents::open(store, {}).value(), {nullptr, [&read](uint64_t done) { read = done; }});
+    }
+
+    static constexpr size_t count = 60;
+    Place hot{{.balance = metadata::Balance::on}};
+    Place fresh{{.storage_nodes = 1}};
+};
+
+TEST_F(PartitionedBackup, messages_keep_their_order_and_send_times_also_if_the_restore_is_resumed) {
+    std::map<std::string, ClusterTime> sent;
+    ASSERT_TRUE(Contents::open(store, {})->visit([&sent](const std::vector<queue::SavedMessage>& page) {
+        for (const queue::SavedMessage& message : page) sent[std::string(as_text(message.content))] = message.sent;
+        return Result<void>();
+    }));
+    fresh.pass(Duration::seconds(300));
+    ASSERT_FALSE(restore_until(count / 2));
+    ASSERT_TRUE(restore_until(UINT64_MAX));
+    EXPECT_EQ(fresh.peek("plain").size(), 1u);
+    for (size_t i = 0; i < count; ++i) {
+        const auto message =
+            fresh.get<wire::PeekResponse>("jobs", wire::PeekRequest{MessageSeq(i + 1)}).messages.at(0).message;
+        EXPECT_EQ(std::stoul(std::string(message.body())), i);
+        EXPECT_EQ(message.sent, sent.at(std::string(message.content.text()))) << i;
+    }
+}
+
+TEST_F(PartitionedBackup, a_restore_that_was_begun_in_another_order_is_not_resumed) {
+    ASSERT_FALSE(restore_until(0));
+    const auto status = fresh.get<wire::QueueStatusResponse>("jobs", wire::QueueStatusRequest{});
+    const QueueId id = status.record.id;
+    std::string page;
+    queue::append_saved(
+        {.id = {id, MessageSeq(1)}, .sent = status.now, .body_bytes = 1, .content = as_bytes(std::string_view("3"))},
+        page);
+    ASSERT_TRUE(fresh.calls.ask_all({request_of(wire::RestoreMessagesRequest{Buffer::copy_of(page)}, id)}));
+    const Result<Restored> resumed = restore_until(UINT64_MAX);
+    ASSERT_FALSE(resumed);
+    EXPECT_TRUE(resumed.error().detail.starts_with("an earlier version of quern began")) << resumed.error().detail;
+    EXPECT_EQ(fresh.peek("jobs").size(), 1u);
+}
+
 TEST_F(Backup, one_that_takes_longer_than_a_cut_s_patience_keeps_its_cut) {
     old.make("jobs");
     for (int i = 0; i < 8; ++i) old.send("jobs", std::string(1'000'000, 'x'));
