@@ -121,6 +121,8 @@ private:
             result && result->error.code == ErrorCode::over_limit && result->error.outcome == Outcome::not_applied;
         if (!over_limit) return finish(std::move(result));
         adopt_queue_wait();
+        if (queue_->parts().all.size() > 1)
+            result->error.detail += " in a partition, which has an equal share of the queue's limit";
         if (!swept_.empty()) empty_ = std::move(*result);
         go_on();
     }

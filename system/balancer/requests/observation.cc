@@ -30,7 +30,20 @@ int64_t cut_short(std::vector<metadata::Problem>& problems) {
     return static_cast<int64_t>(std::erase_if(problems, [](const metadata::Problem& one) { return one.code.empty(); }));
 }
 
-// A queue that nobody has reported has never had a message, unless its leader is missing or sends no reports.
+// A queue's record does not say which groups hold its further partitions, so any group without a leader may.
+bool may_lack_a_partition(const metadata::Survey& survey, const metadata::QueueRecord& record, bool all_report) {
+    if (record.parts.all.size() <= 1) return false;
+    if (all_report && std::ranges::all_of(survey.groups, &metadata::GroupHealth::has_leader)) return false;
+    int64_t reported = 0;
+    for (const metadata::HealthReport& report : survey.reports) {
+        reported += std::ranges::count_if(report.queues, [&record](const metadata::QueueReport& one) {
+            return one.id == record.id && one.unknown == 0;
+        });
+    }
+    return reported < std::ssize(record.parts.all);
+}
+
+// A queue or partition that nobody has reported has never had a message, unless its leader is missing or sends no reports.
 void keep_named(const metadata::Survey& survey, const std::vector<metadata::QueueRecord>& named,
                 std::vector<metadata::QueueReport>& queues) {
     std::erase_if(queues, [&](const auto& queue) {
@@ -39,11 +52,15 @@ void keep_named(const metadata::Survey& survey, const std::vector<metadata::Queu
     const bool all_report =
         std::ranges::none_of(survey.reports, [](const auto& report) { return report.version.empty(); });
     for (const metadata::QueueRecord& record : named) {
-        if (std::ranges::count(queues, record.id, &metadata::QueueReport::id) > 0) continue;
+        if (const auto sum = std::ranges::find(queues, record.id, &metadata::QueueReport::id); sum != queues.end()) {
+            if (may_lack_a_partition(survey, record, all_report)) sum->unknown = 1;
+            continue;
+        }
         const auto group = std::ranges::find(survey.groups, record.group, &metadata::GroupHealth::id);
         queues.push_back({.id = record.id,
                           .name = record.name,
-                          .unknown = !all_report || group == survey.groups.end() || !group->has_leader});
+                          .unknown = !all_report || group == survey.groups.end() || !group->has_leader ||
+                                     may_lack_a_partition(survey, record, all_report)});
     }
 }
 

@@ -144,7 +144,7 @@ Result<int> consumers(Session& session, const WatchOptions& options, bool json) 
     if (look.prefix.empty() || status->observation->queues.empty())
         return fail(ErrorCode::queue_does_not_exist, "there is no queue " + printable(look.prefix));
     if (status->observation->queues.front().unknown != 0)
-        return fail(ErrorCode::unavailable, "the queue's leader does not answer");
+        return fail(ErrorCode::unavailable, "the leader of the queue, or of one of its partitions, does not respond");
     if (json) {
         fmt::print("{}\n", json::text_of(json::of_live(*status)["queue_list"][0]));
         return 0;

@@ -62,6 +62,19 @@ TEST_F(WholeQueue, the_partitions_lease_as_many_as_the_limit_allows) {
     set({.leased_messages_max = 8}, "leased_messages_max");
     EXPECT_EQ(receive_all(), 8U);
     EXPECT_TRUE(explanation().starts_with("lease_limit: 8 messages are leased"));
+    EXPECT_EQ(library.call("q", wire::ReceiveRequest{10, 0, 1000}).error.detail,
+              "too many leased messages in a partition, which has an equal share of the queue's limit");
+}
+
+TEST_F(WholeQueue, the_report_of_a_queue_is_unknown_while_one_of_its_partitions_has_no_leader) {
+    const auto report = [this] {
+        const auto look = std::make_shared<metadata::Look>(metadata::Look{.prefix = "q", .one_queue = true});
+        return library.get<wire::ClusterStatusResponse>("", wire::ClusterStatusRequest{look}).observation->queues.at(0);
+    };
+    ASSERT_TRUE(until([&] { return report().ready == 12 && report().unknown == 0; }));
+    cut({library.status("q").parts.at(1).group});
+    ASSERT_TRUE(until([&] { return report().ready < 12; }));
+    EXPECT_EQ(report().unknown, 1);
 }
 
 TEST_F(WholeQueue, a_change_of_attributes_keeps_the_list_but_a_new_receive_wait_applies_at_once) {
