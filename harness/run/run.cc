@@ -65,6 +65,8 @@ bool Run::come_up() {
 
 bool Run::prepare() {
     bool good = crew_.create_queues() && crew_.create_worker();
+    // Partitions may use up the administrator's share of a small catalogue, and rightly keep it.
+    if (plan_.partitions != 0 && has_small_catalogue(plan_)) good = good && crew_.create_probe_queue();
     for (const MakeWorkload make : workloads_of(plan_))
         good = good && workloads_.emplace_back(make(script_))->prepare();
     crew_.add_others();

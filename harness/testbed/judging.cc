@@ -77,15 +77,6 @@ bool has_narrow_log(const RunPlan& plan) {
     return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
 }
 
-bool has_small_catalogue(const RunPlan& plan) {
-    NodeLimits limits;
-    set_limits(plan.limits, limits);
-    const TableSizes usual;
-    return (plan.small_tables != 0 && !plan.attacks.empty()) ||
-           limits.tables.catalogue.queues_max != usual.catalogue.queues_max ||
-           limits.tables.catalogue.queue_records_bytes_max != usual.catalogue.queue_records_bytes_max;
-}
-
 LatencyBounds latency_bounds(const RunPlan& plan) {
     // A receive asks each partition in turn.
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
@@ -212,6 +203,15 @@ bool links_come_and_go(TestBed& bed, const std::vector<sim::Fault>& faults, cons
         }
     }
     return false;
+}
+
+bool has_small_catalogue(const RunPlan& plan) {
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const TableSizes usual;
+    return (plan.small_tables != 0 && !plan.attacks.empty()) ||
+           limits.tables.catalogue.queues_max != usual.catalogue.queues_max ||
+           limits.tables.catalogue.queue_records_bytes_max != usual.catalogue.queue_records_bytes_max;
 }
 
 CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& faults) {

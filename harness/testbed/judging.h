@@ -10,6 +10,7 @@ namespace quern::harness {
 
 inline bool has_usual_limits(const RunPlan& plan) { return plan.limits == RunPlan{}.limits; }
 bool has_little_memory(const RunPlan& plan);
+bool has_small_catalogue(const RunPlan& plan);
 inline bool has_quick_hardware(const RunPlan& plan) { return plan.latency_us + plan.sync_us <= 2'000; }
 // True if nothing is in the way of clients. `faults` are those of the plan and those that its aims have
 // made so far.

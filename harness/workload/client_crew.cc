@@ -66,8 +66,11 @@ std::optional<wire::Response> ClientCrew::ask_unrecorded(wire::Request request, 
     return std::move(***result);
 }
 
+bool ClientCrew::create_probe_queue() { return create_usual_queue(queue_numbers::probe); }
+
 bool ClientCrew::create_usual_queue(uint64_t number) {
     PlannedOperation planned;
+    planned.defaults = number == queue_numbers::probe;
     planned.kind = OpKind::create_queue;
     planned.queue = number;
     Operation op;

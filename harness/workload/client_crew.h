@@ -28,6 +28,7 @@ public:
     // permissions come and go.
     bool create_queues();
     bool create_worker();
+    bool create_probe_queue();
     void add_others();
 
     // Lets all clients work. If `written` is set, it is called with each operation that they ask.
