@@ -140,7 +140,9 @@ TEST_F(DoorPartitions, an_idle_receive_ends_at_its_wait_time_and_a_retry_is_serv
 
 TEST_F(DoorPartitions, a_receive_in_doubt_leaves_its_partition_and_its_leases_expire) {
     const size_t count = send_many("a", 1).size();
-    cut({catalogue().find_queue(record().parts.all.at(1).id)->group});  // its leader still accepts receives
+    // Node 1's balancer is not cut off, so it passes a receive to a leader that cannot commit it.
+    const GroupId group = catalogue().find_queue(record().parts.all.at(1).id)->group;
+    for (const uint32_t node : {2U, 3U}) machine(node).fault_points().set_cut_groups({group});
     const SimTime start = world.now();
     std::set<std::string> ids;
     const auto receive_all = [&] {
@@ -165,7 +167,8 @@ TEST_F(DoorPartitions, a_receive_fails_if_no_partition_has_a_leader) {
     std::set<GroupId> groups;
     for (const metadata::Parts::Part& part : record().parts.all) groups.insert(catalogue().find_queue(part.id)->group);
     cut(groups);
-    EXPECT_GE(sqs.call("ReceiveMessage").status, 500);
+    const SqsAnswer answer = sqs.call("ReceiveMessage");
+    EXPECT_EQ(answer.status, 503) << answer.body;
 }
 
 TEST_F(DoorPartitions, a_retry_waits_for_the_partition_that_may_have_its_message) {

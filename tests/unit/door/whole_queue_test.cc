@@ -104,6 +104,30 @@ TEST_F(WholeQueue, totals_outlast_their_partitions_and_a_restart) {
     EXPECT_EQ(counters(), before) << "a client that knows nothing of partitions";
 }
 
+TEST_F(WholeQueue, totals_include_a_partition_that_is_removed_while_they_are_added_up) {
+    library.call("q", wire::PurgeRequest{});
+    const wire::QueueStatusResponse before = library.status("q");
+    Machine& host = world.add_machine({.name = "slow"});
+    client::Client slow(host.env(), client::Options{cluster.client_endpoints(), admin_key_id, admin_secret});
+    wire::Request request;
+    request.queue_name = "q";
+    request.operation = wire::QueueStatusRequest{};
+    std::optional<Result<wire::Response>> result;
+    // The call has the first partition's response, and waits for the second.
+    cut({before.parts.at(1).group});
+    slow.call(std::move(request), [&result](Result<wire::Response> response) { result = std::move(response); },
+              {.timeout = Duration::seconds(600)});
+    world.run_for(Duration::seconds(1));
+    ASSERT_FALSE(result.has_value());
+    host.pause();
+    cut({});
+    library.set_partitions("q", 1);
+    library.await_removals("q");
+    host.resume();
+    ASSERT_TRUE(until([&result] { return result.has_value(); }));
+    EXPECT_EQ(std::get<wire::QueueStatusResponse>(result->value().body).counters, before.counters);
+}
+
 TEST_F(WholeQueue, a_redrive_moves_what_all_partitions_held_at_its_start_and_keeps_its_rate) {
     const SimTime begun = world.now();
     ASSERT_EQ(start(1), ErrorCode::ok);
