@@ -70,6 +70,16 @@ TEST_F(Explore, seeds_use_every_action_and_both_kinds_of_delivery) {
     EXPECT_EQ(std::ranges::count(runs, "overlap-at-charged", &Scenario::name), 1);
 }
 
+TEST_F(Explore, a_slow_machine_does_not_put_a_signal_before_the_faults_at_calls) {
+    const RunResult fault_free{.events = {{EventKind::receive, Phase::after, "", {{{"orders", 1}, 1}}},
+                                          {EventKind::send, Phase::before, "", {{{"invoices", 1}}}}},
+                               .handling = Duration::milliseconds(100)};
+    base.dependencies = {"DB"};
+    const std::vector<Scenario> fixed = Generator(base, fault_free, false).fixed();
+    EXPECT_EQ(fixed.front().name, "crash-before-send");
+    EXPECT_EQ(fixed.back().name, "crash-in-handler");
+}
+
 TEST_F(Explore, only_the_last_entry_of_a_fifo_send_fails) {
     const RunResult fault_free{
         .events = {{EventKind::send, Phase::before, "", {{{"a.fifo", 1}}, {{"a.fifo", 2}}}, true}},
