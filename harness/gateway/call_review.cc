@@ -34,9 +34,8 @@ void review_leases(const RunState& run, std::vector<std::string>& warnings) {
             "while "
             "working, or receive fewer messages at once.");
     } else if (!run.habits.extends_leases && shortest.ns != INT64_MAX) {
-        warnings.push_back(
-            fmt::format("No heartbeat was seen: work that takes longer than {} would be delivered again.",
-                        typed_duration(shortest.to_milliseconds())));
+        warnings.push_back(fmt::format("{}: work that takes longer than {} would be delivered again.",
+                                       no_heartbeat_warning, typed_duration(shortest.to_milliseconds())));
     }
 }
 

@@ -109,6 +109,7 @@ void note_work(RunState& run, Call& call) {
 
 void note_send(RunState& run, const Call& call) {
     const std::string& queue = call.request->queue;
+    if (call.worker != nullptr) run.note_effect(*call.worker);
     if (call.worker == nullptr && run.phase == RunState::Phase::produce) run.input_queues.insert(queue);
     if (call.worker != nullptr && run.phase == RunState::Phase::stopped && run.must_drain(queue)) {
         run.observed.sent_after_stop = true;
@@ -143,6 +144,7 @@ void hand_over_leases(RunState& run, const Call& call) {
             return old == lease || (old->message == lease->message && old->abandoned);
         });
         lease->handed_over = run.now();
+        run.observed.has_late_input |= lease->delivery == 1;
         if (lease->delivery == 1 && (run.batches == 1 || run.is_waiting())) run.restart_wait();
         worker.leases.push_back(lease);
         worker.last_lease = lease;

@@ -234,7 +234,7 @@ void Gateway::start_workers() {
     follow_real_time(run);
     run.phase = RunState::Phase::work;
     run.work_began = run.simulated_now();
-    run.last_progress = run.last_activity = run.now();
+    run.workers_started = run.last_fault = run.last_progress = run.last_activity = run.now();
     run.restart_wait();
     for (Worker& worker : run.workers) worker.started = run.now();
 }
@@ -247,6 +247,7 @@ void Gateway::worker_exited(uint32_t number, const std::string& how) {
     forget_process(run, worker);
     give_new_key(run, worker);
     if (run.phase != RunState::Phase::work) return;
+    run.observed.has_late_input = false;
     if (state != Worker::State::killed) run.record(&worker, consumer::EntryKind::process, how);
     if (state == Worker::State::killed || state == Worker::State::stopping) run.note_fault();
     worker.start = state == Worker::State::starting              ? Worker::Start::after_failed_start
@@ -266,6 +267,7 @@ bool Gateway::finished() const { return impl_->run->finished; }
 void Gateway::stop_workers() {
     RunState& run = *impl_->run;
     run.phase = RunState::Phase::stopped;
+    run.observed.running = run.now() - run.workers_started;
     if (run.scenario.rules.empty())
         run.experience.polls_only_when_idle =
             run.batches > 0 && std::ranges::none_of(run.workers, &Worker::polls_while_working);

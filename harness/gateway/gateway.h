@@ -27,6 +27,8 @@ namespace quern::harness::gateway {
 constexpr std::string_view stuck_check = "stuck message";
 // And of one with a worker that waited too long for a response.
 constexpr std::string_view hang_check = "hung call";
+// The beginning of one of RunResult::warnings.
+constexpr std::string_view no_heartbeat_warning = "No heartbeat was seen";
 
 // Workers count from 1. No function may call back into the gateway, except for worker_identity().
 class WorkerControl {
@@ -60,6 +62,9 @@ struct Patience {
     // The workers keep running for so long after the queues are drained and after the last fault.
     Duration linger{};
     bool allows_backoff = false;  // a worker may go without polling for three settle limits
+    // Workers that are seen to work in the background also keep running for so long after the last fault.
+    Duration recovery{};
+    bool bypasses_relay = false;  // the workers get the real addresses of their dependencies
 };
 
 // What a run has shown about the workers' speed, and which shortcuts it has taken.
@@ -69,6 +74,9 @@ struct Observations {
     bool still_silent = false;     // the run is inconclusive, because such a silence did not end
     bool sent_after_stop = false;  // the run is inconclusive, because a worker had more to send
     bool stopped_polling = false;  // the run has failed, because a worker has stopped polling or working
+    bool background_work = false;  // a worker that had been idle sent a message or called a dependency
+    bool has_late_input = false;   // a message had its first delivery after the last fault and the last restart
+    Duration running{};            // from the start of the workers to their final SIGTERM
     uint32_t producer_faults = 0;
     uint32_t produced = 0;  // messages that the produce command has sent
     // The longest stretch of time that was skipped for each message.

@@ -30,6 +30,7 @@ public:
         Worker& worker = run_.workers.at(route.worker - 1);
         if (!is_exposed(worker)) return run_.relay->pass(link);
         follow_real_time(run_);
+        run_.note_effect(worker);
         Call call{.id = link, .worker = &worker, .arrived = run_.now()};
         const std::string words = request.path.empty() ? request.command : request.command + " " + request.path;
         call.relayed = fmt::format("{} to {}", words.empty() ? "request" : words, route.dependency);

@@ -224,7 +224,8 @@ void judge_progress(RunState& run) {
     if (run.queues && is_drained_and_idle(run)) {
         const Instant drained = run.drained_since.value_or(run.now());
         run.drained_since = drained;
-        run.finished = run.now() - drained >= run.patience.linger;
+        const bool may_recover = run.observed.background_work && run.now() - run.last_fault < run.patience.recovery;
+        run.finished = run.now() - drained >= run.patience.linger && !may_recover;
     } else if (run.ledger.message_count() > run.scenario.messages.size() + sent_messages_max) {
         run.conclude(
             Status::inconclusive,

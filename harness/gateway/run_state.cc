@@ -11,6 +11,8 @@ namespace {
 constexpr size_t timeline_entries_max = 20'000;
 constexpr size_t kept_bodies_max = 1000;
 constexpr size_t kept_body_bytes_max = 2000;
+// A call that follows a delete sooner than this is taken for the rest of its handler.
+constexpr Duration background_silence_min = Duration::milliseconds(200);
 
 }  // namespace
 
@@ -102,10 +104,16 @@ void RunState::end_skip(const TrackedMessage& message) {
     longest = std::max(longest, std::exchange(skipped, Duration::zero()));
 }
 
+void RunState::note_effect(const Worker& worker) {
+    observed.background_work |= phase == Phase::work && worker.leases.empty() && !worker.owes_poll &&
+                                now() - worker.active >= background_silence_min;
+}
+
 void RunState::note_fault() {
+    observed.has_late_input = false;
     restart_wait();
     drained_since.reset();
-    last_progress = now();
+    last_progress = last_fault = now();
     for (const auto& [name, message] : ledger.unsettled()) message->deliveries_at_fault = message->deliveries;
 }
 

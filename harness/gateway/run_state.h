@@ -176,6 +176,8 @@ struct RunState : RunContext {
     void restart_wait();
     // Notes that the time that was skipped lately has passed for this message.
     void end_skip(const TrackedMessage& message);
+    // Call this when the worker sends a message or calls a dependency.
+    void note_effect(const Worker& worker);
     // Restarts the limits after which a message counts as stuck.
     void note_fault();
     // The first verdict stays, unless `overrides`.
@@ -212,6 +214,8 @@ struct RunState : RunContext {
 
     Instant followed = now();  // simulated time has followed real time up to here
     sim::SimTime work_began{};
+    Instant workers_started = now();
+    Instant last_fault = now();
     Instant last_progress = now();  // a fault, or a message that left its queue
     Instant last_activity = now();  // of any worker
     consumer::RunResult result{};

@@ -5,10 +5,13 @@
 // runs show about the workers' speed is kept for the later ones.
 //
 // The state that a run leaves is compared with a reference: that of a run without faults on the same input.
+//
+// The relay to the dependencies is a suspect too, until the workers have passed a run through it.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -48,22 +51,33 @@ public:
 private:
     struct Reference {
         std::string state;
-        bool is_final = false;  // the longest wait after the drain does not change it
+        uint32_t linger_step = 0;  // the longest wait after the drain that is known to give this state
+        Duration running{};
+        bool background_work = false;
     };
 
     Attempt decide(const consumer::Scenario& scenario);
+    Attempt try_without_faults(const consumer::Scenario& scenario, Attempt fast);
+    std::optional<Attempt> blame_relay(const consumer::Scenario& plain, Attempt relayed);
     Attempt find_reference(const consumer::Scenario& plain);
     Attempt verify_reference(const consumer::Scenario& plain, Attempt known, uint32_t step);
+    uint32_t reference_step_needed(const consumer::Scenario& scenario, const Attempt& fast,
+                                   const Attempt& patient) const;
+    std::optional<Attempt> correct_reference(const consumer::Scenario& plain, uint32_t step);
     Attempt attempt(consumer::Scenario scenario, const gateway::Patience& patience);
     Attempt run_fast(const consumer::Scenario& scenario);
     bool learn_work_limit(const consumer::Scenario& scenario, const gateway::Observations& observed);
     Attempt confirm(const consumer::Scenario& scenario, Attempt failure);
     std::pair<consumer::MessageName, Duration> longest_skip(const Attempt& made, bool only_unfinished) const;
     Attempt excuse_outlasted_wait(const consumer::Scenario& scenario, Attempt patient, Duration wait);
-    void learn_from_pass(const consumer::Scenario& scenario, const Attempt& patient, bool skipped);
+    gateway::Patience patience_for(const Attempt& failure, Duration skip, Duration wait) const;
+    Attempt explain_pass(const consumer::Scenario& scenario, Attempt failure, Attempt patient);
+    bool always_fails_fast(const consumer::Scenario& scenario);
     Attempt repeat_patiently(const consumer::Scenario& scenario, const Attempt& failure, gateway::Patience patience);
     Duration linger(uint32_t step) const;
     bool linger_longer();
+    bool learn_linger(const consumer::Scenario& plain, uint32_t last_step);
+    uint32_t confirming_step() const;
     Duration real_wait_max(const consumer::Scenario& scenario) const;
 
     const ConfirmationOptions options_;
@@ -73,6 +87,10 @@ private:
     uint32_t linger_step_ = 0;
     std::set<consumer::MessageName> poison_messages_;  // unfinished in a run that passed without faults
     std::map<std::string, Reference> references_;      // by the text of the scenario without faults
+    bool passes_without_faults_ = false;
+    bool works_in_background_ = false;  // without faults, the outcome depends on the wait after the drain
+    bool is_wronged_by_shortcuts_ = false;
+    bool has_checked_relay_ = false;
     bool has_confirmed_failure_ = false;
     bool has_outlasted_wait_ = false;
     std::set<std::string> notes_;

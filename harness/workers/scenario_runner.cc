@@ -129,7 +129,7 @@ private:
         for (const std::string& variable : scenario_.dependencies) {
             if (const char* value = std::getenv(variable.c_str())) environment_.set(variable, value);
         }
-        return dependencies_.empty() || require(gateway_.relay(dependencies_));
+        return dependencies_.empty() || patience_.bypasses_relay || require(gateway_.relay(dependencies_));
     }
 
     bool reach_dependencies() {
@@ -301,6 +301,13 @@ ScenarioRunner::ScenarioRunner(os::OsEnv& env, const RunLimits& limits, Activity
               return Run(*this, scenario, patience).attempt();
           },
           std::move(announce)) {}
+
+consumer::RunResult ScenarioRunner::run(const consumer::Scenario& scenario) {
+    consumer::RunResult result = confirmation_.run(scenario);
+    // A verdict rests on several runs, and one that was interrupted is no evidence.
+    if (signal_ != 0) return {.status = Status::interrupted, .reason = "interrupted"};
+    return result;
+}
 
 std::set<std::string> ScenarioRunner::notes() const {
     std::set<std::string> all = confirmation_.notes();

@@ -38,7 +38,7 @@ public:
 
     // Call this once, before the first run.
     Result<void> listen() { return gateway_.listen(); }
-    consumer::RunResult run(const consumer::Scenario& scenario) { return confirmation_.run(scenario); }
+    consumer::RunResult run(const consumer::Scenario& scenario);
 
     // Ends this run and all later ones, as that signal does.
     void interrupt(int signal);

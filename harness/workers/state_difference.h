@@ -1,6 +1,7 @@
 // Compares two outputs of --state. The order of lines does not count, since SQS promises no order of work.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,5 +20,14 @@ struct StateDifference {
 };
 
 StateDifference compare_states(std::string_view expected, std::string_view actual);
+
+// How a column that counts the expected rows (1, 2, 3, …) has changed, if nothing else has.
+enum class Renumbering : uint8_t {
+    none,       // the states are equal, or differ in something else
+    reordered,  // the same numbers belong to other rows
+    gaps,       // some numbers were left out, as a database sequence does after a rollback
+};
+
+Renumbering find_renumbering(std::string_view expected, std::string_view actual);
 
 }  // namespace quern::harness::workers

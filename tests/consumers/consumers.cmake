@@ -18,6 +18,7 @@ if(NOT QUERN_FULL_TESTS)
 endif()
 
 quern_consumers(command command "")
+quern_consumers(confirmation confirmation "")
 quern_consumers(Node tutorial Node)
 quern_consumers(Postgres dependencies Postgres)
 quern_consumers(Redis dependencies Redis)

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import tempfile
 import unittest
+from urllib.parse import urlsplit
 
 from sandbox import HERE, SOURCE, SandboxTest
 from documents_test import blocks
@@ -49,6 +50,22 @@ class Postgres(ConsoleTest):
             self.console(text, notes, rewrite)
         (saved,) = self.folder.glob("quern-scenarios/*.plan")
         self.assertNotIn("secret", saved.read_text() + saved.with_suffix(".html").read_text())
+
+    def test_a_password_file_does_not_match_the_relay(self) -> None:
+        url = self.environment["DATABASE_URL"]
+        self.execute("psql", "-c", "CREATE ROLE shop SUPERUSER LOGIN PASSWORD 'secret'", url)
+        rules = pathlib.Path(self.execute("psql", "-Atc", "SHOW hba_file", url).strip())
+        rules.write_text("host all all 127.0.0.1/32 scram-sha-256\n")
+        self.execute("psql", "-c", "SELECT pg_reload_conf()", url)
+        until(lambda: not succeeds("psql", "-c", "SELECT 1", url), "PostgreSQL requires a password", 120)
+        self.environment["DATABASE_URL"] = url.replace("test:secret", "shop")
+        (self.folder / ".pgpass").touch(mode=0o600)
+        (self.folder / ".pgpass").write_text(f"localhost:{urlsplit(url).port}:*:shop:secret\n")
+        shutil.copytree(EXAMPLE.parent / "invoices", self.folder, dirs_exist_ok=True)
+        output = self.execute("quern-sim", "test", "--queue", "orders", "--queue", "invoices", "--send", "orders.txt",
+                              "--dependency", "DATABASE_URL", "--setup", 'psql -qf reset.sql "$DATABASE_URL"',
+                              "--no-confirm", "--no-shrink", "--", "python3", "worker.py", status=3)
+        self.assertRegex(output, "(?s)not through the relay.*PGPASSWORD.*no password supplied")
 
 
 class Redis(SandboxTest):

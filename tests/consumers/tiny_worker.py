@@ -46,7 +46,7 @@ def finish_slowly(*_):
 def claim(message):
     """Takes an "in progress" record that expires after 2 s. Returns False if another delivery has it."""
     path = os.environ["QUERN_SIM_DIR"] + "/claim-" + message["Body"]
-    if os.path.exists(path) and time.time() - os.path.getmtime(path) < 2:
+    if os.path.exists(path) and ("for-ever" in MODES or time.time() - os.path.getmtime(path) < 2):
         return False
     with open(path, "w", encoding="utf-8") as file:
         file.write("in progress")
@@ -82,6 +82,16 @@ def heartbeat(message):
         call("ChangeMessageVisibility", ReceiptHandle=message["ReceiptHandle"], VisibilityTimeout=30)
 
 
+def send_outbox() -> None:
+    """At the start, and then every 4 s."""
+    for _ in range(150):
+        with open(os.environ["QUERN_SIM_DIR"] + "/outbox", "a+", encoding="utf-8") as outbox:
+            outbox.seek(0)
+            for line in outbox.read().splitlines():
+                record(line)
+        time.sleep(4)
+
+
 def handle(message):
     if "charge" in MODES and charge(message) != 200 and "ignore-status" not in MODES:
         if "leak-heartbeat" in MODES:
@@ -89,6 +99,11 @@ def handle(message):
         return
     if "outbox" in MODES:
         threading.Timer(1, record, [message["Body"]]).start()
+        call("DeleteMessage", ReceiptHandle=message["ReceiptHandle"])
+        return
+    if "slow-outbox" in MODES:
+        with open(os.environ["QUERN_SIM_DIR"] + "/outbox", "a", encoding="utf-8") as outbox:
+            outbox.write(message["Body"] + "\n")
         call("DeleteMessage", ReceiptHandle=message["ReceiptHandle"])
         return
     if "claim" in MODES:
@@ -126,6 +141,8 @@ if MODES[:1] == ["send"]:
 if MODES[:1] == ["send-batch"]:  # and ignore the entries that failed
     call("SendMessageBatch", Entries=[{"Id": text, "MessageBody": text} for text in MODES[1:]])
     sys.exit(0)
+if "slow-outbox" in MODES:
+    threading.Thread(target=send_outbox, daemon=True).start()
 if "ignore-term" in MODES:
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
 if "finish-slowly" in MODES:

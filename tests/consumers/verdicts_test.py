@@ -37,6 +37,11 @@ class Verdicts(Case):
     def test_a_state_that_never_repeats_is_inconclusive(self):
         self.says_once(3, "--state differs between two runs", *ORDERS, "--state", "date +%s%N", "--", *WORKER)
 
+    def test_ids_from_a_sequence_are_not_held_against_the_worker(self) -> None:
+        # A repeated insert uses up an ID, and replaces the row.
+        state = """awk '{ id[$0] = NR } END { for (body in id) print id[body] "|" body }' "$QUERN_SIM_DIR/done" """
+        self.says_once(3, "look like IDs from a sequence", *ORDERS, "--state", state, *KILL, *QUICK, "--", *WORKER)
+
     def test_an_equal_state_proves_nothing_if_the_handler_never_succeeds(self):
         (self.here / "orders.txt").write_text("poison\n")
         self.says_once(3, "the handler never succeeded", *ORDERS, "--dead-letter-queue", "dead", "--max-receives", "1",
