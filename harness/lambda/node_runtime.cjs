@@ -13,6 +13,7 @@
     // An idle connection of this agent does not keep the event loop alive.
     const agent = new http.Agent({ keepAlive: true });
     const { request } = http;
+    const usesReturnedValues = parseInt(process.versions.node, 10) >= 24;
     let errorRoute = "init/error"; // null while no handler runs
 
     function call(route, body) {
@@ -96,10 +97,14 @@
             const returned = handler(event, context, callback);
             const isAsync = typeof returned?.then === "function";
             if (isAsync) returned.then((result) => resolve(calledBack ? calledBack.result : result), reject);
-            else if (!calledBack && returned?.batchItemFailures !== undefined) resolve(returned);
+            else if (usesReturnedValues && !calledBack && returned?.batchItemFailures !== undefined) resolve(returned);
             onEmptyLoop = () => {
                 if (isAsync && !calledBack) reject(new Error("the handler's promise can never be settled"));
                 else resolve(calledBack?.result);
+                // The event source turns a logged error into a warning.
+                if (!calledBack && returned?.batchItemFailures?.length > 0) {
+                    console.error("ERROR before Node.js 24, Lambda ignores the result of a handler that is not async");
+                }
             };
             process.once("beforeExit", onEmptyLoop);
         }).finally(() => onEmptyLoop && process.off("beforeExit", onEmptyLoop));

@@ -1,10 +1,12 @@
 #include "harness/lambda/runtime.h"
 
 #include <fmt/format.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <map>
 
 #include "harness/lambda/response.h"
@@ -15,6 +17,7 @@ namespace {
 
 constexpr std::string_view function_name = "quern-sim";
 constexpr std::string_view api_root = "/2018-06-01/runtime";
+constexpr size_t runtime_processes_max = 1024;  // Lambda's own limit
 
 std::string function_arn_beside(const std::string& queue_arn) {
     const std::string_view head = std::string_view(queue_arn).substr(0, queue_arn.rfind(':'));
@@ -34,6 +37,28 @@ http::Response api_error(int status, std::string_view type, std::string_view mes
 
 http::Response api_accepted() {
     return {.status = 202, .content_type = "application/json", .body = R"({"status":"OK"})"};
+}
+
+std::vector<pid_t> child_processes(pid_t parent) {
+    std::vector<pid_t> children;
+    std::error_code error;
+    for (std::filesystem::directory_iterator thread(fmt::format("/proc/{}/task", parent), error), end;
+         !error && thread != end; thread.increment(error)) {
+        std::ifstream list(thread->path() / "children");
+        for (pid_t child = 0; list >> child;) children.push_back(child);
+    }
+    return children;
+}
+
+// This process's child is the supervisor, which must keep running in order to kill the others.
+void signal_runtime(int signal) {
+    std::vector<pid_t> parents = child_processes(::getpid());
+    for (size_t i = 0; i < std::min(parents.size(), runtime_processes_max); ++i) {
+        for (const pid_t child : child_processes(parents[i])) {
+            ::kill(child, signal);
+            parents.push_back(child);
+        }
+    }
 }
 
 }  // namespace
@@ -95,6 +120,7 @@ void Runtime::invoke(std::string event, Duration timeout) {
         {"Lambda-Runtime-Trace-Id", fmt::format("Root=1-{:08x}-{:024x};Parent={:016x};Sampled=0", now_ms / 1000,
                                                 env_.entropy.next(), env_.entropy.next())},
     };
+    signal_runtime(SIGCONT);
     server_.respond(*std::exchange(waiting_, std::nullopt), std::move(response));
 }
 
@@ -106,11 +132,14 @@ void Runtime::on_request(gateway::ConnectionId connection, http::Request request
         violation_ = "the runtime asked for the next event without responding to this one";
     } else {
         waiting_ = connection;
+        signal_runtime(SIGSTOP);
     }
 }
 
 void Runtime::on_hang_up(gateway::ConnectionId connection) {
-    if (waiting_ == connection) waiting_.reset();
+    if (waiting_ != connection) return;
+    waiting_.reset();
+    signal_runtime(SIGCONT);
 }
 
 http::Response Runtime::take_post(std::string_view path, std::string body) {

@@ -1,5 +1,6 @@
 // One life of a function's runtime: its processes, and the Lambda Runtime API (version 2018-06-01) that they call.
-// The processes are killed when this object ends.
+// The processes are frozen while they wait for an event, as on Lambda, and killed when this object ends. Its owner
+// must have no other child processes.
 //
 // initialising → ready → invoked → responded → ready again; it may break in any of these states.
 #pragma once

@@ -60,7 +60,7 @@ class Quick(LambdaTest):
 class Python(LambdaTest):
     def test_correct_handler_passes(self):
         output = self.sim(f"--handler orders.py:correct {CHECK} --dead-letter-queue dead --seeds 3", *FLAKY, "invalid")
-        self.assertNotRegex(output, "Warning: for|Faulty|never failed")
+        self.assertNotRegex(output, "Warning: for|Faulty|never failed|heartbeat")
 
     def test_event_and_context(self):
         self.write("send.py", """import boto3, os
@@ -149,6 +149,20 @@ export const handler = orders.promise;""")
             with self.subTest(handler):
                 self.sim(f"--handler {handler} {CHECK} {ONCE}", *FLAKY)
                 self.assertEqual(sorted(self.log("deliveries")), ["first 1", "flaky 1", "flaky 2", "last 1"])
+
+    def test_a_synchronous_result_counts_from_node_24_on(self) -> None:
+        options = f"--handler orders.cjs:synchronous {ONCE} -- node -r ./version.cjs"
+        self.write("version.cjs", 'Object.defineProperty(process.versions, "node", { value: process.env.VERSION });')
+        output = self.sim(options, "flaky", VERSION="22.0.0")
+        self.assertEqual(self.log("deliveries"), ["flaky 1"])
+        self.assertRegex(output, "Warning: for orders/1.*handler that is not async")
+        self.sim(options, "flaky", VERSION="24.0.0")
+        self.assertEqual(self.log("deliveries"), ["flaky 1", "flaky 2"])
+
+    def test_work_after_the_response_is_frozen(self) -> None:
+        output = self.sim(f"--handler orders.cjs:unawaited --settle-limit 1s {CHECK} {ONCE}", status=1)
+        self.assertRegex(output, "(?m)^FAILED .*first was charged 0 times")
+        self.assert_no_process_is_left()
 
     def test_errors_fail_the_batch(self):
         for handler in "rejects", "throwsLater":

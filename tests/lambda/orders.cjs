@@ -23,6 +23,8 @@ function chargeAll(event) {
 // Node.js cannot find these names without running the module.
 Object.assign(module.exports, {
     charge,
+    synchronous: chargeAll,
+    unawaited: async (event) => void setTimeout(() => chargeAll(event), 500),
     promise: async (event) => chargeAll(event),
     callback: (event, context, callback) => setTimeout(() => callback(null, chargeAll(event)), 10),
     callbackWithOpenHandle(event, context, callback) {
