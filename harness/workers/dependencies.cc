@@ -1,6 +1,7 @@
 #include "harness/workers/dependencies.h"
 
 #include <fmt/format.h>
+#include <netdb.h>
 
 #include <cstdlib>
 
@@ -23,6 +24,24 @@ bool has_ambiguous_port(std::string_view value, const Endpoint& server) {
     const char* port = std::getenv("PGPORT");
     return server.port == 5432 && value.find("5432") == std::string_view::npos && port != nullptr && *port != '\0' &&
            std::string_view(port) != "5432";
+}
+
+// Blocks.
+Result<std::vector<Endpoint>> numeric_addresses(const Endpoint& server) {
+    const std::string host = server.host.starts_with('[') ? server.host.substr(1, server.host.size() - 2) : server.host;
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* list = nullptr;
+    if (const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &list); status != 0)
+        return fail(ErrorCode::not_found, ::gai_strerror(status));
+    std::vector<Endpoint> addresses;
+    for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
+        char text[NI_MAXHOST];
+        if (::getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof(text), nullptr, 0, NI_NUMERICHOST) == 0)
+            addresses.push_back({text, server.port});
+    }
+    ::freeaddrinfo(list);
+    return addresses;
 }
 
 }  // namespace
@@ -53,16 +72,21 @@ Result<std::vector<gateway::Dependency>> find_dependencies(const std::vector<std
     return found;
 }
 
-ServerProbe::ServerProbe(Env& env, Endpoint server) : env_(env), server_(std::move(server)), timer_(env.timers) {
-    connect();
+ServerProbe::ServerProbe(Env& env, const Endpoint& server) : env_(env) {
+    const Result<std::vector<Endpoint>> addresses = numeric_addresses(server);
+    if (!addresses) {
+        last_error_ = addresses.error().detail;
+        return;
+    }
+    for (const Endpoint& address : *addresses) connect(address, timers_.emplace_back(env.timers));
 }
 
-void ServerProbe::connect() {
-    env_.network.connect(server_, guard_.wrap([this](const Result<std::unique_ptr<Connection>>& connected) {
-        succeeded_ = connected.has_value();
-        if (succeeded_) return;
-        last_error_ = error_name(connected.error().code);
-        timer_.start(env_.clock.now() + probe_interval, [this] { connect(); });
+void ServerProbe::connect(const Endpoint& address, OwnedTimer& retry) {
+    env_.network.connect(address, guard_.wrap([this, address, &retry](const Result<std::unique_ptr<Connection>>& made) {
+        if (made && !reached_) reached_ = address;
+        if (reached_) return;
+        last_error_ = error_name(made.error().code);
+        retry.start(env_.clock.now() + probe_interval, [this, address, &retry] { connect(address, retry); });
     }));
 }
 

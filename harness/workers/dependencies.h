@@ -1,6 +1,8 @@
 // Finds the servers that --dependency names.
 #pragma once
 
+#include <list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,21 +15,24 @@ Result<std::vector<gateway::Dependency>> find_dependencies(const std::vector<std
                                                            bool allows_remote);
 
 // Connects to a server until that succeeds, since the setup may only just have started it.
+//
+// It also finds the address that the relay must use. Network::connect() would look a name up on another thread, which
+// corrupts the heap of quern-sim's single-threaded allocator (harness/main/fast_malloc.cc).
 class ServerProbe {
 public:
-    ServerProbe(Env& env, Endpoint server);
+    ServerProbe(Env& env, const Endpoint& server);
 
-    bool succeeded() const { return succeeded_; }
+    // The server's numeric address, once it has accepted a connection.
+    const std::optional<Endpoint>& reached() const { return reached_; }
     const std::string& last_error() const { return last_error_; }
 
 private:
-    void connect();
+    void connect(const Endpoint& address, OwnedTimer& retry);
 
     Env& env_;
-    const Endpoint server_;
-    bool succeeded_ = false;
+    std::optional<Endpoint> reached_;
     std::string last_error_ = "no response";
-    OwnedTimer timer_;
+    std::list<OwnedTimer> timers_;  // one for each address
     LifeGuard guard_;
 };
 

@@ -129,21 +129,22 @@ private:
         for (const std::string& variable : scenario_.dependencies) {
             if (const char* value = std::getenv(variable.c_str())) environment_.set(variable, value);
         }
-        return dependencies_.empty() || patience_.bypasses_relay || require(gateway_.relay(dependencies_));
+        return true;
     }
 
     bool reach_dependencies() {
-        for (const auto& [variable, address] : dependencies_) {
+        for (auto& [variable, address] : dependencies_) {
             const ServerProbe probe(runner_.loop_env_, address.server);
-            for (const Instant deadline = now() + dependency_start_time; !probe.succeeded();) {
+            for (const Instant deadline = now() + dependency_start_time; !probe.reached();) {
                 if (now() >= deadline) {
                     return end(Status::setup_error, fmt::format("--dependency {}: cannot connect to {} ({})", variable,
                                                                 address.server.to_string(), probe.last_error()));
                 }
-                if (!tick("connecting to " + variable, [&probe] { return probe.succeeded(); })) return false;
+                if (!tick("connecting to " + variable, [&probe] { return probe.reached().has_value(); })) return false;
             }
+            address.server = probe.reached().value_or(Endpoint{});
         }
-        return true;
+        return dependencies_.empty() || patience_.bypasses_relay || require(gateway_.relay(dependencies_));
     }
 
     // Returns true if the command has exited, with whatever status.

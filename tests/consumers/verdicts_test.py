@@ -1,11 +1,13 @@
 """One quick test for each way in which `quern-sim test` finds a bug or spares a correct worker."""
 import http.server
 import shlex
+import shutil
 import socket
+import subprocess
 import threading
 import unittest
 
-from command_test import KILL, ONCE, ORDERS, WORKER, Case
+from command_test import DEADLINE, KILL, ONCE, ORDERS, SIM, WORKER, Case
 
 STATE = ["--state", 'cat "$QUERN_SIM_DIR/done"']
 QUICK = ["--no-confirm", "--no-shrink", "--seeds", "0"]
@@ -85,6 +87,20 @@ class Verdicts(Case):
         self.sim(0, *options, "--", *WORKER, "charge")
         self.assertIn("keeps extending the lease of orders/1",
                       self.sim(1, *options, "--settle-limit", "1s", "--", *WORKER, "charge", "leak-heartbeat"))
+
+    @unittest.skipUnless(shutil.which("strace"), "needs strace")
+    def test_a_host_name_is_not_looked_up_on_a_thread(self) -> None:
+        """A second thread corrupts the heap of quern-sim's allocator, but crashes it only now and then."""
+        self.serve_payments()
+        self.env["PAYMENTS_URL"] = self.env["PAYMENTS_URL"].replace("127.0.0.1", "localhost")
+        # Without -f, strace follows only the main thread of quern-sim.
+        traced = subprocess.run(
+            ["strace", "-o", "calls", "-e", "trace=clone,clone3", SIM, "test", *ORDERS, "--dependency", "PAYMENTS_URL",
+             "--setup", "mkdir charges", "--rule", "on call PAYMENTS_URL before: error", "--", *WORKER, "charge"],
+            cwd=self.here, env=self.env, capture_output=True, text=True, timeout=DEADLINE)
+        self.assertIn("PASSED", traced.stdout, traced.stderr)
+        self.assertIn("clone", (self.here / "calls").read_text())
+        self.assertNotIn("CLONE_THREAD", (self.here / "calls").read_text())
 
     def test_a_wrong_dependency_gets_one_message(self):
         unused = self.enterContext(socket.socket())
