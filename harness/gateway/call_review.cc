@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/consumer/warnings.h"
 #include "harness/consumer/words.h"
 #include "system/base/duration_text.h"
 
@@ -35,7 +36,7 @@ void review_leases(const RunState& run, std::vector<std::string>& warnings) {
             "working, or receive fewer messages at once.");
     } else if (!run.habits.extends_leases && shortest.ns != INT64_MAX) {
         warnings.push_back(fmt::format("{}: work that takes longer than {} would be delivered again.",
-                                       no_heartbeat_warning, typed_duration(shortest.to_milliseconds())));
+                                       consumer::no_heartbeat_warning, typed_duration(shortest.to_milliseconds())));
     }
 }
 

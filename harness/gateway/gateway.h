@@ -27,8 +27,6 @@ namespace quern::harness::gateway {
 constexpr std::string_view stuck_check = "stuck message";
 // And of one with a worker that waited too long for a response.
 constexpr std::string_view hang_check = "hung call";
-// The beginning of one of RunResult::warnings.
-constexpr std::string_view no_heartbeat_warning = "No heartbeat was seen";
 
 // Workers count from 1. No function may call back into the gateway, except for worker_identity().
 class WorkerControl {

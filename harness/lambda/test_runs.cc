@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "harness/gateway/gateway.h"
+#include "harness/consumer/warnings.h"
 #include "harness/lambda/finding.h"
 #include "harness/lambda/handler.h"
 #include "harness/workers/script_problem.h"
@@ -65,7 +65,7 @@ consumer::RunResult TestRuns::review(const consumer::Scenario& scenario, consume
     if (!settings) return result;
     // Lambda never extends a lease; the function's timeout bounds the work instead.
     std::erase_if(result.warnings,
-                  [](const std::string& warning) { return warning.starts_with(gateway::no_heartbeat_warning); });
+                  [](const std::string& warning) { return warning.starts_with(consumer::no_heartbeat_warning); });
     for (const consumer::TimelineEntry& entry : result.timeline) {
         const std::optional<Finding> finding = parse_finding(entry.text);
         if (!finding) continue;
