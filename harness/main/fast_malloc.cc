@@ -3,7 +3,7 @@
 //
 // Blocks of up to 32 KiB lie in one reserved range of addresses, in spans of 64 KiB that each hold blocks of one
 // size. A freed block goes to the head of its size's list. Spans are never given back. Larger blocks come from glibc.
-// The program must have only one thread.
+// Once a second thread exists, all blocks come from glibc, and those of this allocator are no longer reused.
 //
 // QUERN_SIM_FRESH_MEMORY=BYTE (0 to 255) fills blocks that were never used before with that byte, as MALLOC_PERTURB_
 // does for glibc, to reveal reads of uninitialised memory. This allocator is not built under sanitizers; for valgrind
@@ -24,6 +24,7 @@
 #if defined(__GLIBC__) && !defined(QUERN_SANITIZED)
 
 #include <sys/mman.h>
+#include <sys/single_threaded.h>
 
 #include <algorithm>
 #include <array>
@@ -163,6 +164,7 @@ std::span<uint64_t> poisoned_part(Free* block, size_t index) {
 }
 
 [[gnu::always_inline]] inline void* allocate(size_t size) {
+    if (__libc_single_threaded == 0) return __libc_malloc(size);
     if (size - 1 >= small_max) {  // a size of 0 wraps
         if (size != 0) return __libc_malloc(size);
         size = 1;
@@ -199,6 +201,7 @@ void* malloc(size_t size) { return allocate(size); }
 
 void free(void* block) {
     if (!in_range(block)) return __libc_free(block);
+    if (__libc_single_threaded == 0) return;
     const auto offset = static_cast<size_t>(static_cast<const char*>(block) - range);
     const size_t index = span_class[offset / span_bytes];
     auto* freed = static_cast<Free*>(block);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <thread>
 
 namespace quern::harness {
 namespace {
@@ -20,6 +21,27 @@ void reuse(size_t bytes, bool mistake) {
     if (mistake) block[bytes - 1] = 1;
     release(allocate(bytes));
     poison_freed_memory = false;
+}
+
+// A library may start a thread, as Asio does to look up a name.
+TEST(SimulatorAllocator, a_block_is_never_given_to_two_threads) {
+    const auto churn = [](char mark) {
+        for (int i = 0; i < 3'000'000; ++i) {
+            auto* block = static_cast<volatile char*>(allocate(32));
+            block[16] = mark;
+            for (int look = 0; look < 10; ++look) {
+                if (block[16] != mark) std::abort();
+            }
+            release(const_cast<char*>(block));
+        }
+    };
+    const auto in_two_threads = [&churn] {
+        std::thread other(churn, 'a');
+        churn('b');
+        other.join();
+        std::_Exit(0);
+    };
+    EXPECT_EXIT(in_two_threads(), testing::ExitedWithCode(0), "");
 }
 
 TEST(PoisonedMemory, a_write_to_a_freed_block_ends_the_program) {
