@@ -33,7 +33,14 @@ constexpr std::array<CallFault, 6> call_faults{{{"crash-before", Phase::before, 
 using Occurrences = std::vector<const Event*>;
 
 // A fault at one of these has the effect of a fault at the next call.
-bool is_preamble(const Event& event) { return event.command == "BEGIN" || event.command == "PREPARE"; }
+bool is_preamble(const Event& event) {
+    return event.command == "BEGIN" || event.command == "PREPARE" || event.command == "DEALLOCATE";
+}
+
+bool is_read(const Occurrences& call) { return call[0]->command == "SELECT" || call[0]->command == "GET"; }
+
+// If a worker deletes a batch at its end, the calls for all of it count for its first message.
+bool is_repetition(const Occurrences& call) { return call[0]->batch && call[0]->nth > 1; }
 
 std::vector<Occurrences> distinct_calls(const std::vector<Event>& events, bool only_in_batches) {
     std::vector<Occurrences> calls;
@@ -41,7 +48,8 @@ std::vector<Occurrences> distinct_calls(const std::vector<Event>& events, bool o
         if (event.kind != EventKind::dependency || event.phase != Phase::before || is_preamble(event)) continue;
         if (only_in_batches && !event.batch) continue;
         const auto found = std::ranges::find_if(calls, [&event](const Occurrences& call) {
-            return call[0]->point == event.point && call[0]->command == event.command && call[0]->nth == event.nth;
+            return call[0]->point == event.point && call[0]->command == event.command && call[0]->nth == event.nth &&
+                   call[0]->target == event.target;
         });
         if (found != calls.end()) {
             found->push_back(&event);
@@ -70,17 +78,24 @@ FaultFamily call_family(const CallFault& fault, const Occurrences& call, bool is
 
 }  // namespace
 
-std::vector<FaultFamily> dependency_faults(const std::vector<Event>& events) {
+DependencyFaults dependency_faults(const std::vector<Event>& events) {
     const std::vector<Occurrences> calls = distinct_calls(events, false);
+    std::vector<const Occurrences*> fixed;
+    for (const Occurrences& call : calls) {
+        if (!is_repetition(call)) fixed.push_back(&call);
+    }
+    // If there are too many, writes matter more.
+    std::ranges::stable_partition(fixed, [](const Occurrences* call) { return !is_read(*call); });
+    const size_t left_out = fixed.size() - std::min(fixed.size(), fixed_calls_max);
+    fixed.resize(fixed.size() - left_out);
     std::vector<FaultFamily> families;
     for (const CallFault& fault : call_faults) {
-        size_t fixed = 0;
         for (const Occurrences& call : calls) {
-            const Event& first = *call[0];
-            if (fault.needs_lease && first.entries.empty()) continue;
-            // If a worker deletes a batch at its end, the calls for all of it count for its first message.
-            const bool is_repetition = first.batch && first.nth > 1;
-            families.push_back(call_family(fault, call, !is_repetition && ++fixed <= fixed_calls_max));
+            if (fault.needs_lease && call[0]->entries.empty()) continue;
+            FaultFamily family = call_family(fault, call, std::ranges::count(fixed, &call) > 0);
+            if (!family.name.empty() && std::ranges::count(families, family.name, &FaultFamily::name) > 0)
+                family.name += fmt::format("-of-message-{}", family.rules[0].message.number);
+            families.push_back(std::move(family));
         }
         if (fault.action != ActionKind::expire) continue;
         const std::vector<Occurrences> in_batches = distinct_calls(events, true);
@@ -89,7 +104,7 @@ std::vector<FaultFamily> dependency_faults(const std::vector<Event>& events) {
             families.back().name += "-in-batch";
         }
     }
-    return families;
+    return {std::move(families), left_out};
 }
 
 }  // namespace quern::harness::consumer

@@ -15,7 +15,11 @@ struct FaultFamily {
     std::vector<Rule> rules;
 };
 
-// Returns a family for each distinct call and each action, with the actions that find the most bugs first.
-std::vector<FaultFamily> dependency_faults(const std::vector<Event>& events);
+struct DependencyFaults {
+    // One for each distinct call and each action, with the actions that find the most bugs first.
+    std::vector<FaultFamily> families;
+    size_t calls_left_out = 0;  // that have no fixed scenario, because there are too many
+};
+DependencyFaults dependency_faults(const std::vector<Event>& events);
 
 }  // namespace quern::harness::consumer

@@ -25,6 +25,7 @@ constexpr size_t warnings_max = 20;
 constexpr size_t detailed_cases_max = 100;
 // Timing varies between runs of real workers, so a run that decides nothing gets more attempts.
 constexpr int undecided_attempts_max = 3;
+constexpr std::string_view no_seeds_note = "Not tried: random scenarios, because the fixed ones used up --time-limit.";
 
 // Returns how many runs miss the saved failure less than once in a hundred times. The rate is estimated by Laplace's
 // rule of succession, because a few reruns that all failed do not prove that every run will.
@@ -148,7 +149,8 @@ private:
                 warnings_.push_back(warning);
         }
         if (result.status == Status::passed && report_.cases.size() > detailed_cases_max)
-            ran.result = RunResult{.fired = result.fired, .trace_hash = result.trace_hash};
+            ran.result =
+                RunResult{.fired = result.fired, .trace_hash = result.trace_hash, .ran_workers = result.ran_workers};
         if (result.status != Status::setup_error) tell(Progress::Kind::finished, case_summary(ran));
         if (result.status == Status::setup_error) stopped_ = true;
         if (result.status == Status::passed || report_.failure) return result;
@@ -195,7 +197,7 @@ private:
         base.rules.clear();
         const RunResult fault_free = run_case(base, Origin::fault_free);
         if (is_over()) return;
-        const Generator generator(std::move(base), fault_free, options_.hangs);
+        const Generator generator(base, fault_free, options_.hangs);
         if (!generator.has_deliveries()) {
             return conclude(Status::inconclusive,
                             "no worker received a message; check that there is input in a queue that the workers poll");
@@ -206,7 +208,10 @@ private:
         const std::optional<Duration> limit =
             options_.seeds ? options_.time_limit : options_.time_limit.value_or(default_time_limit);
         for (uint64_t i = 0; i < options_.seeds.value_or(UINT64_MAX) && !is_over(); ++i) {
-            if (limit && now() - start_ >= *limit) break;
+            if (limit && now() - start_ >= *limit) {
+                if (i == 0 && base.test.empty()) report_.notes.emplace_back(no_seeds_note);
+                break;
+            }
             run_case(generator.random(options_.first_seed + i), Origin::generated);
         }
         if (is_over()) return;
@@ -240,6 +245,7 @@ private:
                          failure.file.empty() ? "" : "Saved as " + failure.file + ". ",
                          seconds(options_.shrink_limit.ns)));
         const Instant deadline = now() + options_.shrink_limit;
+        const Counterexample original = failure;
         const bool messages_shrink =
             shrink_scenario(failure, [&](const Scenario& candidate) -> std::optional<RunResult> {
                 if (stopped_ || now() >= deadline) return std::nullopt;
@@ -247,6 +253,12 @@ private:
                                                        count_of(candidate.messages.size(), "message"),
                                                        count_of(candidate.rules.size(), "fault")));
             });
+        if (failure.scenario != original.scenario && !is_confirmed(failure)) {
+            failure = original;
+            if (!stopped_)
+                report_.notes.emplace_back("The scenario was not shrunk: the smaller one could not be confirmed.");
+            return;
+        }
         failure.shrunk = true;
         if (!stopped_) report_.reason = failure.result.reason;
         if (!messages_shrink) {
@@ -255,6 +267,14 @@ private:
                 "the messages that were sent.");
         }
         save_scenario();
+    }
+
+    // Shrinking takes shortcuts, and may slip from the worker's bug to a failure that only they cause.
+    bool is_confirmed(const Counterexample& failure) {
+        if (!options_.confirm_next) return true;
+        if (stopped_) return false;
+        options_.confirm_next();
+        return run_once(failure.scenario, "confirming the shrunk scenario").status == Status::failed;
     }
 
     void save_scenario() {
@@ -288,9 +308,15 @@ private:
 
     Report finish() {
         const auto has_fired = [](const Case& ran) { return std::ranges::count(ran.result.fired, true) > 0; };
-        if (report_.status == Status::passed && std::ranges::none_of(report_.cases, has_fired))
-            conclude(Status::inconclusive, "the check passed, but no fault fired");
-        if (!report_.failure) report_.notes.insert(report_.notes.begin(), warnings_.begin(), warnings_.end());
+        const auto tested_workers = [&](const Case& ran) { return has_fired(ran) && ran.result.ran_workers; };
+        if (report_.status == Status::passed && std::ranges::none_of(report_.cases, tested_workers)) {
+            conclude(Status::inconclusive,
+                     std::ranges::any_of(report_.cases, has_fired)
+                         ? "the producer exited at its fault, so the workers and checks did not run"
+                         : "the check passed, but no fault fired");
+        }
+        if (report_.status == Status::passed || report_.status == Status::inconclusive)
+            report_.notes.insert(report_.notes.begin(), warnings_.begin(), warnings_.end());
         report_.took = now() - start_;
         return std::move(report_);
     }

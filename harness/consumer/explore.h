@@ -28,6 +28,8 @@ struct ExploreOptions {
 
     // Gets the path, quoted for a shell. The default gives "quern-sim test --replay PATH".
     std::function<std::string(const std::string& path)> replay_command{};
+    // Makes the next run confirm its failure without shortcuts. Empty: runs take none, or are never confirmed.
+    std::function<void()> confirm_next{};
     // A monotonic clock. The default is the real one.
     std::function<Instant()> now{};
 };

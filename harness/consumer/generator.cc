@@ -130,7 +130,9 @@ Generator::Generator(Scenario base, const RunResult& fault_free, bool hangs) : b
         spare_deliveries_ = std::min(spare_deliveries_, spare);
     }
     for (const FaultPattern& each : common_patterns) add_family(fault_free, each.name, each.weight, rule_of(each));
-    for (Family& family : dependency_faults(fault_free.events)) {
+    DependencyFaults at_calls = dependency_faults(fault_free.events);
+    calls_left_out_ = at_calls.calls_left_out;
+    for (Family& family : at_calls.families) {
         if (family.rules[0].action.kind != ActionKind::overlap || workers_ > 1) families_.push_back(std::move(family));
     }
     for (const std::string& variable : base_.dependencies) {
@@ -151,6 +153,17 @@ Generator::Generator(Scenario base, const RunResult& fault_free, bool hangs) : b
     }
     for (const FaultPattern& each : other_patterns) add_family(fault_free, each.name, each.weight, rule_of(each));
     add_optional_faults(fault_free);
+    if (fault_free.has_event_source) remove_faults_of_event_source(fault_free);
+}
+
+// A function never sees a poll. And since it ends before its lease does, a FIFO queue never gives its group to two.
+void Generator::remove_faults_of_event_source(const RunResult& fault_free) {
+    const auto cannot_happen = [&fault_free](const Rule& rule) {
+        const bool pauses = rule.action.kind == ActionKind::expire || rule.action.kind == ActionKind::overlap;
+        return is_poll_rule(rule) || (pauses && is_fifo(fault_free, rule.message.queue));
+    };
+    for (Family& family : families_) std::erase_if(family.rules, cannot_happen);
+    std::erase_if(families_, [](const Family& family) { return family.rules.empty(); });
 }
 
 void Generator::add_signals(const RunResult& fault_free) {
@@ -263,7 +276,7 @@ Scenario Generator::random(uint64_t seed) const {
 std::vector<std::string> Generator::gaps() const {
     if (spare_deliveries_ == 0) {
         return {
-            fmt::format("Only poll errors were tried: any other fault could move a message of {} to its dead-letter "
+            fmt::format("Not tried: faults other than poll errors, which could move a message of {} to its dead-letter "
                         "queue. Raise its maximum number of receives to test more.",
                         tightest_queue_)};
     }
@@ -287,6 +300,10 @@ std::vector<std::string> Generator::process_gaps() const {
     for (const std::string& variable : unused_dependencies_)
         gaps.push_back(
             fmt::format("Not tried: faults at {}, because no worker called it after its first poll.", variable));
+    if (calls_left_out_ > 0) {
+        gaps.push_back(fmt::format("Not tried, except by random scenarios: faults at {} further calls to dependencies.",
+                                   calls_left_out_));
+    }
     if (base_.dependencies.empty())
         gaps.emplace_back("Not tried: faults at database and HTTP calls. Name their variables with --dependency.");
     if (!has_slow_handler_)

@@ -35,6 +35,7 @@ private:
     void add_signals(const RunResult& fault_free);
     void add_producer_faults(const RunResult& fault_free);
     void add_optional_faults(const RunResult& fault_free);
+    void remove_faults_of_event_source(const RunResult& fault_free);
     std::vector<std::string> process_gaps() const;
     bool has(EventKind kind) const;
 
@@ -45,6 +46,7 @@ private:
     uint32_t spare_deliveries_ = UINT32_MAX;
     std::string tightest_queue_;  // the one with the fewest spare deliveries
     std::vector<std::string> unused_dependencies_;
+    size_t calls_left_out_ = 0;
     std::vector<Family> families_;
 };
 

@@ -31,6 +31,7 @@ struct Event {
     std::string command{};  // as in Rule
     uint32_t nth = 0;
     bool by_producer = false;  // only drop and error apply, and only if their rule names the queue
+    std::string target{};      // see gateway::ClientRequest; rules do not use it
 };
 
 struct Match {

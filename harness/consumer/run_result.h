@@ -63,6 +63,9 @@ struct RunResult {
     bool is_final = false;                        // if inconclusive: another attempt would end the same way
     std::map<MessageName, std::string> bodies{};  // shortened
     Duration handling{};  // the real time from the first delivery to its delete; needed only from a run without rules
+    bool ran_workers = true;  // false if the run ended with the producer's fault
+    // Lambda polls for the worker, and ends its work before a lease ends. Needed only from a run without rules.
+    bool has_event_source = false;
 };
 
 }  // namespace quern::harness::consumer

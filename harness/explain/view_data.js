@@ -70,7 +70,7 @@ const fault_names = { kill: "Process killed", pause: "Process paused", clog: "Cl
     partition_one_way: "One-way partition", refuse: "Connections refused", reset: "Connections reset",
     half_open: "Half-open connections", latent_error: "Unreadable sectors", disk_slow: "Slow disk",
     group_cut: "Raft group cut off" };
-export const fault_name = ({ kind }) => fault_names[kind] ?? in_words(kind);
+export const fault_name = ({ kind }) => fault_names[kind] ?? (kind.includes(" ") ? kind : in_words(kind));
 
 // Returns "s3 (@leader) ↔ s1, s2".
 export function fault_place(fault) {

@@ -83,7 +83,6 @@ void record_entries(RunState& run, const Call& call, const std::vector<ResponseE
         } else if (call.event->kind == consumer::EventKind::send) {
             if (result != results.end()) run.ledger.add_sent(name, result->message_id);
             run.note_body(name, request.entries[i].body);
-            run.observed.produced += call.event->by_producer ? 1 : 0;
             record_call(run, call, "sends " + name.to_string(), name);
         } else if (call.leases[i] != nullptr) {
             record_call(run, call, apply_to_lease(run, call, *call.leases[i], request.entries[i]), name);

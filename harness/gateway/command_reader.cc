@@ -66,13 +66,27 @@ std::string next_sql_word(std::string_view& sql) {
     return leading_word(sql);
 }
 
+// `sql` begins with the statement's first word.
+std::string written_table(std::string_view sql) {
+    const std::string command = leading_word(sql);
+    if (command != "INSERT" && command != "UPDATE" && command != "DELETE") return {};
+    sql.remove_prefix(command.size());
+    if (command != "UPDATE") {
+        const size_t preposition = next_sql_word(sql).size();
+        sql.remove_prefix(preposition);
+    }
+    next_sql_word(sql);
+    return std::string(sql.substr(0, std::min(sql.find_first_of(" \t\r\n(;"), statement_name_bytes_max)));
+}
+
 // A query may hold a whole transaction.
-std::string sql_command(std::string_view sql) {
-    std::string first = next_sql_word(sql);
-    if (first != "BEGIN") return first;
-    take_through(sql, ";");
-    const std::string second = next_sql_word(sql);
-    return second.empty() ? first : second;
+ClientRequest sql_request(std::string_view sql) {
+    std::string command = next_sql_word(sql);
+    if (command == "BEGIN") {
+        take_through(sql, ";");
+        if (std::string second = next_sql_word(sql); !second.empty()) command = std::move(second);
+    }
+    return {RequestKind::call, std::move(command), {}, written_table(sql)};
 }
 
 // Reads "*2\r\n" or "$5\r\n".
@@ -84,18 +98,24 @@ std::optional<size_t> take_redis_count(std::string_view& bytes, char mark) {
     return error == std::errc() && end == digits.data() + digits.size() ? std::optional(count) : std::nullopt;
 }
 
-// Returns the name of the next command, which may be incomplete.
-std::string_view take_redis_command(std::string_view& bytes) {
+struct RedisCommand {
     std::string_view name;
+    std::string_view key_prefix;  // the first argument up to a colon
+};
+
+// The command may be incomplete.
+RedisCommand take_redis_command(std::string_view& bytes) {
+    RedisCommand command;
     const size_t words = take_redis_count(bytes, '*').value_or(0);
     for (size_t i = 0; i < words; ++i) {
         const std::optional<size_t> size = take_redis_count(bytes, '$');
         if (!size) break;
         const std::string_view word = bytes.substr(0, *size);
-        if (i == 0) name = word;
+        if (i == 0) command.name = word;
+        if (i == 1 && word.find(':') != std::string_view::npos) command.key_prefix = word.substr(0, word.find(':'));
         bytes.remove_prefix(std::min(bytes.size(), word.size() + 2));
     }
-    return name;
+    return command;
 }
 
 // Webhooks have their tokens in the path. Words, short numbers and versions such as v2 are shown.
@@ -119,6 +139,8 @@ ClientRequest read_http_request(std::string_view bytes) {
         request.path += '/';
         request.path += is_plain_segment(segment) ? segment : "*";
     } while (!target.empty() && request.path.size() < shown_path_bytes_max);
+    request.target = request.path;
+    std::erase_if(request.target, [](char c) { return is_ascii_digit(c) || c == '*'; });
     return request;
 }
 
@@ -136,7 +158,7 @@ ClientRequest CommandReader::read(std::string_view bytes) {
         }
         std::string_view rest = bytes;
         protocol_ = read_http_request(bytes).kind == RequestKind::call ? Protocol::http
-                    : !take_redis_command(rest).empty()                ? Protocol::redis
+                    : !take_redis_command(rest).name.empty()           ? Protocol::redis
                                                                        : Protocol::unknown;
     }
     if (protocol_ == Protocol::postgres) return read_postgres(bytes);
@@ -146,39 +168,39 @@ ClientRequest CommandReader::read(std::string_view bytes) {
 
 // Of several statements, the first that is not BEGIN gives the name.
 ClientRequest CommandReader::read_postgres(std::string_view bytes) {
-    std::string command;
+    ClientRequest request;
     bool prepares = false;
     while (bytes.size() >= 5 && big_endian_at(bytes, 1) >= 4) {
         const char type = bytes[0];
         std::string_view body = bytes.substr(5, big_endian_at(bytes, 1) - 4);
         bytes.remove_prefix(5 + body.size());
-        std::string executed;
-        if (type == 'Q') executed = sql_command(body);
+        ClientRequest executed;
+        if (type == 'Q') executed = sql_request(body);
         if (type == 'P') {
             if (statements_.size() == prepared_statements_max) statements_.clear();
             const std::string name(take_c_string(body).substr(0, statement_name_bytes_max));
-            statements_[name] = sql_command(take_c_string(body));
+            statements_[name] = sql_request(take_c_string(body));
             prepares = true;
         }
         if (type == 'B') {
             take_c_string(body);  // the portal
             const auto found = statements_.find(std::string(take_c_string(body).substr(0, statement_name_bytes_max)));
-            executed = found == statements_.end() ? "EXECUTE" : found->second;
+            executed = found == statements_.end() ? ClientRequest{RequestKind::call, "EXECUTE"} : found->second;
         }
-        if (!executed.empty() && (command.empty() || command == "BEGIN")) command = executed;
+        if (!executed.command.empty() && (request.command.empty() || request.command == "BEGIN"))
+            request = std::move(executed);
     }
-    if (command.empty() && prepares) command = "PREPARE";
-    return {command.empty() ? RequestKind::other : RequestKind::call, command};
+    return request.command.empty() && prepares ? ClientRequest{RequestKind::call, "PREPARE"} : request;
 }
 
 ClientRequest CommandReader::read_redis(std::string_view bytes) {
     const char* const end = bytes.data() + bytes.size();
-    for (std::string_view name = take_redis_command(bytes); !name.empty(); name = take_redis_command(bytes)) {
-        const std::string command = leading_word(name);
+    for (RedisCommand next = take_redis_command(bytes); !next.name.empty(); next = take_redis_command(bytes)) {
+        const std::string command = leading_word(next.name);
         if (command.empty() || std::ranges::count(redis_session_commands, command) > 0) continue;
         if (bytes.empty() && std::ranges::count(redis_transaction_commands, command) == 0)
-            name_from_end_ = static_cast<size_t>(end - name.data());
-        return {RequestKind::call, command};
+            name_from_end_ = static_cast<size_t>(end - next.name.data());
+        return {RequestKind::call, command, {}, leading_word(next.key_prefix)};
     }
     return {};
 }

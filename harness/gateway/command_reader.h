@@ -18,6 +18,8 @@ struct ClientRequest {
     Kind kind = Kind::other;
     std::string command{};  // "COMMIT", "SET" or "POST"; empty in an unknown protocol
     std::string path{};     // of an HTTP request, with * for segments that may be secrets
+    // Tells apart calls with the same command: the table, the key's prefix, or the path without digits. It is not shown.
+    std::string target{};
 };
 
 class CommandReader {
@@ -37,8 +39,8 @@ private:
     ClientRequest read_redis(std::string_view bytes);
 
     Protocol protocol_ = Protocol::undecided;
-    std::map<std::string, std::string> statements_;  // the commands of prepared statements, by name
-    size_t name_from_end_ = 0;                       // where the name that spoil() changes begins; 0: none
+    std::map<std::string, ClientRequest> statements_;  // prepared ones, by name
+    size_t name_from_end_ = 0;                         // where the name that spoil() changes begins; 0: none
 };
 
 }  // namespace quern::harness::gateway

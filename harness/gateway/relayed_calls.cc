@@ -43,6 +43,7 @@ public:
         if (lease != nullptr) {
             call.leases = {lease};
             event.entries = {{lease->message->name, lease->delivery}};
+            event.target = request.target;
             event.nth = ++lease->relayed_calls[key];
             event.batch = std::ranges::count(worker.leases, false, &Lease::abandoned) > 1;
             lease->failed_at.reset();

@@ -63,6 +63,7 @@ consumer::Scenario TestRuns::runnable(consumer::Scenario scenario) const {
 consumer::RunResult TestRuns::review(const consumer::Scenario& scenario, consumer::RunResult result) {
     const std::optional<Settings> settings = settings_of(scenario.worker);
     if (!settings) return result;
+    result.has_event_source = true;
     // Lambda never extends a lease; the function's timeout bounds the work instead.
     std::erase_if(result.warnings,
                   [](const std::string& warning) { return warning.starts_with(consumer::no_heartbeat_warning); });

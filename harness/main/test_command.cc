@@ -189,6 +189,7 @@ int test_consumer(const TestArguments& a) {
 
     consumer::ExploreOptions options = a.explore;
     options.replay_command = [&a](const std::string& path) { return test_replay_command(a.limits, path); };
+    if (limits.confirms) options.confirm_next = [&runner] { runner.confirm_next(); };
     lambda::TestRuns runs(this_program(), a.limits.command);
     const auto run = [&](const consumer::Scenario& next) { return runs.review(next, runner.run(runs.runnable(next))); };
     const auto show = [&printer](const consumer::Progress& progress) { printer.show(progress); };

@@ -137,7 +137,11 @@ consumer::RunResult Confirmation::run(const consumer::Scenario& scenario) {
         if (named == scenario) return first;
         if (first.status != Status::passed) return as_reference_failure(std::move(first));
     }
-    return decide(scenario).result;
+    const bool was_confirmed = has_confirmed_failure_;
+    if (std::exchange(confirms_next_, false)) has_confirmed_failure_ = false;
+    consumer::RunResult result = decide(scenario).result;
+    has_confirmed_failure_ |= was_confirmed;
+    return result;
 }
 
 Attempt Confirmation::decide(const consumer::Scenario& scenario) {
@@ -211,7 +215,22 @@ Attempt Confirmation::find_reference(const consumer::Scenario& plain) {
         attempt(plain, {.linger = linger(linger_step_), .bypasses_relay = true}).result.check == state_check) {
         return relay_problem(std::move(known));
     }
-    return known;
+    return require_change(plain, std::move(known));
+}
+
+// A state that the workers do not change is the same after every fault, whatever they do.
+Attempt Confirmation::require_change(const consumer::Scenario& plain, Attempt known) {
+    if (!has_passed(known) || !known.state_before || !compare_states(*known.state_before, known.state).empty())
+        return known;
+    // Background work may not have begun.
+    if (known.state_errors.empty() && options_.confirms) {
+        if (std::optional<Attempt> corrected = correct_reference(plain, linger_step_max)) return std::move(*corrected);
+    }
+    references_.erase(consumer::scenario_text(plain));
+    known.result.details = known.state_errors.empty() ? "" : "--state also printed: " + known.state_errors + "\n";
+    return undecided(std::move(known),
+                     "--state prints the same before and after a run without faults; print what the workers write, and "
+                     "reset it with --setup");
 }
 
 // The reference was stopped early too. Returns the wait after the drain that rules this out as the cause.
@@ -256,6 +275,7 @@ Attempt Confirmation::verify_reference(const consumer::Scenario& plain, Attempt 
         if (compare_states(known.state, longer.state).empty()) {
             if (linger_step_ == step) linger_step_ = usual_step;
             known.observed = std::move(longer.observed);
+            known.state_before = std::move(longer.state_before);
             break;
         }
         works_in_background_ = true;
@@ -270,7 +290,6 @@ Attempt Confirmation::verify_reference(const consumer::Scenario& plain, Attempt 
     }
     references_[consumer::scenario_text(plain)] = {known.state, step, known.observed.running,
                                                    known.observed.background_work};
-    if (known.state.empty()) notes_.insert("--state printed nothing after the run without faults.");
     return known;
 }
 
@@ -325,15 +344,17 @@ Attempt Confirmation::confirm(const consumer::Scenario& scenario, Attempt failur
     if (is_unfinished && has_outlasted_wait_)
         return unconfirmed(std::move(failure), "an earlier run has outlasted the wait; shorten the worker's locks");
     // A run ends when its queues are drained, so a generous wait costs nothing unless a message is never deleted.
-    Duration wait = poison_messages_.empty() || is_unfinished ? limit : std::max(skip, options_.settle_limit);
-    // A message counts as stuck when it has returned three times.
-    if (is_unfinished && skip * 3 > limit + margin && skip * 2 <= limit + margin) wait = limit * 3 / 2;
+    const Duration wait = poison_messages_.empty() || is_unfinished ? limit : std::max(skip, options_.settle_limit);
     const gateway::Patience patience = patience_for(failure, skip, wait + margin);
     announce_(fmt::format("Confirming it in real time, which takes {} s or more.",
                           (skip + patience.linger).to_milliseconds() / 1000));
     Attempt patient = repeat_patiently(scenario, failure, patience);
     if (has_passed(patient)) return explain_pass(scenario, std::move(failure), std::move(patient));
     if (patient.result.status != Status::failed) return patient;
+    if (is_unfinished && !scenario.rules.empty()) {
+        patient.result.details += fmt::format("If a lock of the worker lasts longer than {}, raise --settle-limit.\n",
+                                              rounded_duration(wait));
+    }
     if (has_failed_check(patient) && (!passes_without_faults_ || works_in_background_)) {
         notes_.insert(
             fmt::format("The workers ran on for {} after the drain. If their background work takes longer, "

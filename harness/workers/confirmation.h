@@ -29,6 +29,9 @@ struct Attempt {
     gateway::Observations observed{};
     std::string state{};       // the output of the scenario's state command
     bool ended_early = false;  // no worker was started, so there is no state
+    // The output before the input was sent. Only runs without faults have it, and only if the command succeeded.
+    std::optional<std::string> state_before{};
+    std::string state_errors{};  // the last line of its standard error
 };
 
 struct ConfirmationOptions {
@@ -46,6 +49,8 @@ public:
     Confirmation(const ConfirmationOptions& options, AttemptFunction attempt, AnnounceFunction announce);
 
     consumer::RunResult run(const consumer::Scenario& scenario);
+    // After one confirmed failure, later ones are taken as they come. This makes an exception of the next run.
+    void confirm_next() { confirms_next_ = true; }
     const std::set<std::string>& notes() const { return notes_; }
 
 private:
@@ -60,6 +65,7 @@ private:
     Attempt try_without_faults(const consumer::Scenario& scenario, Attempt fast);
     std::optional<Attempt> blame_relay(const consumer::Scenario& plain, Attempt relayed);
     Attempt find_reference(const consumer::Scenario& plain);
+    Attempt require_change(const consumer::Scenario& plain, Attempt known);
     Attempt verify_reference(const consumer::Scenario& plain, Attempt known, uint32_t step);
     uint32_t reference_step_needed(const consumer::Scenario& scenario, const Attempt& fast,
                                    const Attempt& patient) const;
@@ -92,6 +98,7 @@ private:
     bool is_wronged_by_shortcuts_ = false;
     bool has_checked_relay_ = false;
     bool has_confirmed_failure_ = false;
+    bool confirms_next_ = false;
     bool has_outlasted_wait_ = false;
     std::set<std::string> notes_;
 };

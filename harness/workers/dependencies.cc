@@ -86,6 +86,7 @@ void ServerProbe::connect(const Endpoint& address, OwnedTimer& retry) {
         if (made && !reached_) reached_ = address;
         if (reached_) return;
         last_error_ = error_name(made.error().code);
+        std::ranges::replace(last_error_, '_', ' ');
         retry.start(env_.clock.now() + probe_interval, [this, address, &retry] { connect(address, retry); });
     }));
 }

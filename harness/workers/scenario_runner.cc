@@ -63,8 +63,8 @@ public:
 
     Attempt attempt() {
         if (!prepare()) return {verdict_};
-        const bool ran = run_step("setup", scenario_.setup) && reach_dependencies() && require(gateway_.send_input()) &&
-                         run_producer() && run_workers();
+        const bool ran = run_step("setup", scenario_.setup) && reach_dependencies() && read_state_before() &&
+                         require(gateway_.send_input()) && run_producer() && run_workers();
         if (ran && gateway_.result().status == Status::passed && run_check()) run_state();
         consumer::RunResult result = gateway_.result();
         stop_commands();
@@ -77,7 +77,9 @@ public:
         for (uint32_t worker = 1; worker <= scenario_.workers; ++worker)
             add_output(fmt::format("worker {}", worker), pool_.output(worker), result);
         for (const Command& command : commands_) add_output(command.name, command.output, result);
-        return {std::move(result), gateway_.observations(), std::move(state_), !ran};
+        result.ran_workers = ran;
+        return {std::move(result),        gateway_.observations(), std::move(state_), !ran,
+                std::move(state_before_), std::move(state_errors_)};
     }
 
 private:
@@ -185,7 +187,8 @@ private:
         return commands_.back().exit.ok() || end(Status::setup_error, commands_.back().failure());
     }
 
-    // A producer that reports an injected error has done its part, and is run again as a failed job would be.
+    // A producer that reports an injected error has done its part. Running it again, as a failed job would be, repeats
+    // whatever it did before the error.
     bool run_producer() {
         if (scenario_.produce.empty()) return true;
         for (uint32_t faults = 0;;) {
@@ -194,11 +197,11 @@ private:
             const gateway::Observations seen = gateway_.observations();
             if (seen.producer_faults == 0) return end(Status::setup_error, commands_.back().failure());
             const bool failed_by_itself = seen.producer_faults == std::exchange(faults, seen.producer_faults);
-            if (failed_by_itself || (seen.produced > 0 && !scenario_.duplicates)) {
+            if (failed_by_itself || !scenario_.duplicates) {
                 runner_.notes_.insert(
                     failed_by_itself
                         ? "Not tried: the workers after an error of --produce, because it failed again without a fault."
-                        : "Not tried: running --produce again after it had sent some messages. Add --duplicates.");
+                        : "Not tried: running --produce again after it had failed. Add --duplicates.");
                 return end(Status::passed, "");
             }
             gateway_.note("the producer exits with an error, and is run again");
@@ -242,11 +245,22 @@ private:
         return end(Status::failed, fmt::format("{}: {}", verdict_.check, line.empty() ? check.exit.to_string() : line));
     }
 
+    // The command may fail until the workers have created what it reads.
+    bool read_state_before() {
+        if (scenario_.state.empty() || !scenario_.rules.empty()) return true;
+        if (!run_command("state", scenario_.state)) return false;
+        std::string printed = std::exchange(state_, {});
+        if (commands_.back().exit.ok()) state_before_ = std::move(printed);
+        commands_.back().tree->kill();
+        return true;
+    }
+
     bool run_state() {
         if (scenario_.state.empty()) return true;
         if (!run_command("state", scenario_.state)) return false;
         Command& state = commands_.back();
         state.output.add(os::read_bounded_file(directory_.errors_file(), state_bytes_max).value_or(""));
+        state_errors_ = state.output.last_line();
         if (state_.size() > state_bytes_max)
             return end(Status::setup_error, "--state printed more than " + typed_bytes(state_bytes_max));
         if (state.exit.ok()) return true;
@@ -285,6 +299,8 @@ private:
     WorkerPool pool_;
     std::vector<gateway::Dependency> dependencies_;
     std::string state_;
+    std::optional<std::string> state_before_;
+    std::string state_errors_;
     consumer::RunResult verdict_;
 };
 

@@ -39,6 +39,7 @@ public:
     // Call this once, before the first run.
     Result<void> listen() { return gateway_.listen(); }
     consumer::RunResult run(const consumer::Scenario& scenario);
+    void confirm_next() { confirmation_.confirm_next(); }
 
     // Ends this run and all later ones, as that signal does.
     void interrupt(int signal);

@@ -21,12 +21,18 @@ class Confirmation(Case):
     def test_a_slow_outbox_that_a_restart_flushes_has_the_right_state(self) -> None:
         self.sim(0, *SHORT, *STATE, *KILL, "--", *WORKER, "slow-outbox", "idempotent")
 
-    def test_a_message_that_is_stuck_for_three_leases_fails(self) -> None:
-        # As with the defaults, the lease is two settle limits.
-        output = self.sim(1, *ORDERS, "--settle-limit", "3s", "--work-limit", "600ms", "--visibility", "6s",
-                          "--workers", "1", "--rule", "on change_visibility orders/1 before: kill",
-                          "--", *WORKER, "claim", "for-ever")
+    def test_a_stuck_message_fails_only_if_it_returns_three_times_within_the_wait(self) -> None:
+        options = [*ORDERS, "--settle-limit", "3s", "--work-limit", "600ms", "--workers", "1",
+                   "--rule", "on change_visibility orders/1 before: kill"]
+        output = self.sim(1, *options, "--visibility", "3s", "--", *WORKER, "claim", "for-ever")
         self.assertIn("orders/1 was neither deleted nor dead-lettered", output)
+        self.assertIn("If a lock of the worker lasts longer than 12s, raise --settle-limit", output)
+        # As with the defaults, the lease is two settle limits.
+        self.says_once(3, "still unfinished after 12s", *options, "--visibility", "6s", "--", *WORKER, "claim", "for-ever")
+
+    def test_a_state_that_is_never_reset_is_inconclusive(self) -> None:
+        self.says_once(3, "--state prints the same before and after", *SHORT, "--setup", "touch kept", "--check",
+                       'cat "$QUERN_SIM_DIR/done" >> kept', "--state", "sort -u kept", *KILL, "--", *WORKER)
 
 
 if __name__ == "__main__":

@@ -141,6 +141,10 @@ if MODES[:1] == ["send"]:
 if MODES[:1] == ["send-batch"]:  # and ignore the entries that failed
     call("SendMessageBatch", Entries=[{"Id": text, "MessageBody": text} for text in MODES[1:]])
     sys.exit(0)
+if "ask-tls" in MODES:
+    with socket.create_connection(os.environ["DATABASE_URL"].split("/")[2].split(":")) as database:
+        database.sendall(bytes.fromhex("0000000804d2162f"))  # PostgreSQL's SSLRequest
+        record(database.recv(1).decode())
 if "slow-outbox" in MODES:
     threading.Thread(target=send_outbox, daemon=True).start()
 if "ignore-term" in MODES:

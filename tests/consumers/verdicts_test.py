@@ -3,11 +3,12 @@ import http.server
 import shlex
 import shutil
 import socket
+import socketserver
 import subprocess
 import threading
 import unittest
 
-from command_test import DEADLINE, KILL, ONCE, ORDERS, SIM, WORKER, Case
+from command_test import DEADLINE, KEEP, KILL, ONCE, ORDERS, SIM, WORKER, Case
 
 STATE = ["--state", 'cat "$QUERN_SIM_DIR/done"']
 QUICK = ["--no-confirm", "--no-shrink", "--seeds", "0"]
@@ -27,6 +28,12 @@ class Payments(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class PostgresWithTls(socketserver.BaseRequestHandler):
+    def handle(self):
+        if self.request.recv(8):
+            self.request.sendall(b"S")
+
+
 class Verdicts(Case):
     def test_work_after_the_drain_is_waited_for(self):
         self.sim(0, *ORDERS, "--check", ONCE, "--rule", "on receive before: error", "--", *WORKER, "outbox")
@@ -35,6 +42,13 @@ class Verdicts(Case):
         output = self.sim(1, *ORDERS, *STATE, *KILL, *QUICK, "--", *WORKER)
         self.assertIn("1 line too many, compared with a run without faults\n  + a\n", output)
         self.assertIn("Body of orders/1: a\n", output)
+
+    def test_a_state_command_that_does_not_work_gives_no_pass(self):
+        self.says_once(2, "--state exited with status 1", *ORDERS, "--state", "exit 1", *KILL, *QUICK, "--", *WORKER)
+        output = self.says_once(3, "--state prints the same before and after", *ORDERS, "--state", "cat typo | sort",
+                                *KILL, "--", *WORKER)
+        self.assertIn("typo", output)
+        self.sim(1, *ORDERS, "--state", 'echo ok; test "$(wc -l < "$QUERN_SIM_DIR/done")" = 2', *KILL, *QUICK, "--", *WORKER)
 
     def test_a_state_that_never_repeats_is_inconclusive(self):
         self.says_once(3, "--state differs between two runs", *ORDERS, "--state", "date +%s%N", "--", *WORKER)
@@ -54,14 +68,18 @@ class Verdicts(Case):
         self.assertIn("FAILED repeated-input", output)
         self.assertIn("orders/1 is sent again, as orders/3", output)
 
-    def test_a_producer_gets_faults_and_is_run_again(self):
+    def test_a_producer_gets_faults_and_is_run_again_on_request(self):
         options = ["--queue", "orders", "--check", 'test "$(sort "$QUERN_SIM_DIR/done" | xargs)" = "a b"', *QUICK]
         output = self.sim(1, *options, "--produce", shlex.join([*WORKER, "send-batch", "a", "b"]),
                           "--rule", "on send orders before: error scope=entry", "--", *WORKER)
         self.assertIn("the producer gets a failed entry for orders/1", output)
-        self.sim(0, *options, "--produce", "echo >> starts; " + shlex.join([*WORKER, "send", "a", "b"]),
-                 "--rule", "on send orders before: error", "--", *WORKER)
-        self.assertEqual(len(self.lines("starts")), 2)
+        options += ["--produce", "echo >> starts; " + shlex.join([*WORKER, "send", "a", "b"]),
+                    "--rule", "on send orders before: error"]
+        output = self.says_once(3, "the producer exited at its fault", *options, "--", *WORKER)
+        self.assertIn("Not tried: running --produce again", output)
+        self.assertEqual(len(self.lines("starts")), 1)
+        self.sim(0, *options, "--duplicates", "--", *WORKER)
+        self.assertEqual(len(self.lines("starts")), 3)
 
     def serve_payments(self):
         server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Payments))
@@ -87,6 +105,15 @@ class Verdicts(Case):
         self.sim(0, *options, "--", *WORKER, "charge")
         self.assertIn("keeps extending the lease of orders/1",
                       self.sim(1, *options, "--settle-limit", "1s", "--", *WORKER, "charge", "leak-heartbeat"))
+
+    def test_the_relay_declines_tls_only_if_the_client_does_not_require_it(self):
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), PostgresWithTls))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        for mode, response in ("prefer", "N"), ("require", "S"):
+            self.env["DATABASE_URL"] = f"postgres://127.0.0.1:{server.server_address[1]}/test?sslmode={mode}"
+            self.sim(0, *ORDERS, "--dependency", "DATABASE_URL", "--check", KEEP, *KILL, *QUICK, "--", *WORKER, "ask-tls")
+            self.assertEqual(self.lines("done")[0], response)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_host_name_is_not_looked_up_on_a_thread(self) -> None:

@@ -50,9 +50,77 @@ TEST_F(Explore, a_correct_consumer_passes_under_any_dead_letter_limit) {
     for (deliveries_max = 0; deliveries_max <= 5; ++deliveries_max) {
         const Report report = explore_with(Bug::none);
         EXPECT_EQ(report.exit_status(), 0) << deliveries_max << report.to_text();
-        EXPECT_EQ(report.to_text().find("Only poll errors") != std::string::npos, deliveries_max == 1);
+        EXPECT_EQ(report.to_text().find("faults other than poll errors") != std::string::npos, deliveries_max == 1);
     }
     EXPECT_FALSE(std::filesystem::exists(options.directory));
+}
+
+TEST_F(Explore, a_shrunk_scenario_that_cannot_be_confirmed_does_not_replace_the_failure) {
+    bool confirms = false;
+    options.confirm_next = [&confirms] { confirms = true; };
+    const RunFunction run = [&](const Scenario& scenario) {
+        return consumer(std::exchange(confirms, false) ? Bug::none : Bug::not_idempotent)(scenario);
+    };
+    const Counterexample failure = failure_of(explore(options, base, run, {}));
+    EXPECT_FALSE(failure.shrunk);
+    EXPECT_EQ(read_scenario(failure.file).value().messages, base.messages);
+}
+
+TEST_F(Explore, a_test_without_time_for_seeds_says_so) {
+    options.seeds = 5;
+    options.time_limit = Duration::seconds(2);
+    EXPECT_NE(explore_with(Bug::none).to_text().find("Not tried: random scenarios"), std::string::npos);
+    options.time_limit.reset();
+    EXPECT_EQ(explore_with(Bug::none).to_text().find("Not tried: random scenarios"), std::string::npos);
+}
+
+TEST_F(Explore, a_function_gets_no_poll_errors_and_on_a_fifo_queue_no_pauses) {
+    RunResult fault_free = FakeRun(base, Bug::none, 0).run();
+    fault_free.has_event_source = true;
+    const auto has = [&](const char* name) {
+        return std::ranges::count(Generator(base, fault_free).fixed(), name, &Scenario::name) > 0;
+    };
+    EXPECT_FALSE(has("poll-error"));
+    EXPECT_TRUE(has("lease-expires") && has("overlapping-deliveries"));
+    fault_free.queues[0].fifo = true;
+    EXPECT_FALSE(has("lease-expires") || has("overlapping-deliveries"));
+    EXPECT_TRUE(has("crash-before-delete"));
+}
+
+Event call_of(uint32_t message, const char* command, uint32_t nth, const char* target = "") {
+    return {.kind = EventKind::dependency,
+            .point = "DB",
+            .entries = {{{"orders", message}, 1}},
+            .command = command,
+            .nth = nth,
+            .target = target};
+}
+
+TEST_F(Explore, calls_with_other_targets_get_their_own_faults) {
+    RunResult fault_free = FakeRun(base, Bug::none, 0).run();
+    fault_free.events.push_back(call_of(1, "POST", 1, "/email"));
+    fault_free.events.push_back(call_of(2, "POST", 1, "/charge"));
+    fault_free.events.push_back(call_of(3, "POST", 1, "/charge"));
+    std::vector<std::string> names;
+    for (const Scenario& scenario : Generator(base, fault_free).fixed()) {
+        if (scenario.name.starts_with("error-at-DB")) names.push_back(scenario.name);
+    }
+    EXPECT_EQ(names, (std::vector<std::string>{"error-at-DB-POST", "error-at-DB-POST-of-message-2"}));
+}
+
+TEST_F(Explore, of_too_many_calls_the_writes_get_faults_and_the_rest_are_reported) {
+    base.test.clear();
+    RunResult fault_free = FakeRun(base, Bug::none, 0).run();
+    for (uint32_t nth = 1; nth <= 20; ++nth) {
+        fault_free.events.push_back(call_of(1, "SELECT", nth));
+        fault_free.events.push_back(call_of(1, "DEALLOCATE", nth));
+    }
+    fault_free.events.push_back(call_of(1, "INSERT", 1));
+    const Generator generator(base, fault_free);
+    EXPECT_EQ(std::ranges::count(generator.fixed(), "crash-before-DB-INSERT", &Scenario::name), 1);
+    EXPECT_EQ(std::ranges::count(generator.gaps(),
+                                 "Not tried, except by random scenarios: faults at 5 further calls to dependencies."),
+              1);
 }
 
 TEST_F(Explore, seeds_use_every_action_and_both_kinds_of_delivery) {

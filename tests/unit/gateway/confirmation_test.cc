@@ -70,6 +70,18 @@ TEST_F(Confirming, only_the_first_failure_waits) {
     EXPECT_EQ(runs[2].real_wait, Duration::zero());
 }
 
+TEST_F(Confirming, a_later_failure_is_confirmed_on_request) {
+    worker = [](const auto&, const auto&) { return outcome(false, Duration::seconds(30)); };
+    pass_without_faults();
+    EXPECT_EQ(run(crash).status, Status::failed);
+    worker = [](const auto&, const Patience& patience) {
+        return outcome(patience.allows_backoff, Duration::seconds(30));
+    };
+    confirmation.confirm_next();
+    EXPECT_EQ(run(crash).status, Status::passed);
+    EXPECT_EQ(run(crash).status, Status::failed);
+}
+
 TEST_F(Confirming, a_wait_that_is_too_long_is_inconclusive) {
     worker = [](const auto&, const auto&) { return outcome(false, Duration::seconds(300)); };
     const consumer::RunResult result = run(crash);

@@ -79,6 +79,16 @@ TEST(CommandReader, hides_what_may_be_secret_in_a_url) {
     EXPECT_EQ(reader.read("the rest of a body").kind, ClientRequest::Kind::other);
 }
 
+TEST(CommandReader, tells_calls_apart_by_table_key_prefix_or_path) {
+    CommandReader reader;
+    reader.read("\0\0\0\x08\0\3\0\0"s);
+    EXPECT_EQ(reader.read(postgres_message('Q', "insert into order_items(a) values (1)\0"s)).target, "order_items");
+    EXPECT_EQ(reader.read(postgres_message('Q', "BEGIN; UPDATE stock SET a = 1\0"s)).target, "stock");
+    EXPECT_EQ(reader.read(postgres_message('Q', "SELECT 17\0"s)).target, "");
+    EXPECT_EQ(CommandReader().read("*2\r\n$4\r\nINCR\r\n$6\r\nlock:7\r\n").target, "LOCK");
+    EXPECT_EQ(CommandReader().read("POST /orders/17/charge HTTP/1.1\r\n\r\n").target, "/orders//charge");
+}
+
 TEST(CommandReader, shows_nothing_of_an_unknown_protocol) {
     const ClientRequest request = CommandReader().read("GET secret\n");
     EXPECT_EQ(request.kind, ClientRequest::Kind::call);
