@@ -28,7 +28,8 @@ class Confirmation(Case):
         self.assertIn("orders/1 was neither deleted nor dead-lettered", output)
         self.assertIn("If a lock of the worker lasts longer than 12s, raise --settle-limit", output)
         # As with the defaults, the lease is two settle limits.
-        self.says_once(3, "still unfinished after 12s", *options, "--visibility", "6s", "--", *WORKER, "claim", "for-ever")
+        self.says_once(3, "still unfinished after 12s", *options, "--visibility", "6s",
+                       "--", *WORKER, "claim", "for-ever")
 
     def test_a_state_that_is_never_reset_is_inconclusive(self) -> None:
         self.says_once(3, "--state prints the same before and after", *SHORT, "--setup", "touch kept", "--check",

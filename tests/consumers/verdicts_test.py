@@ -48,7 +48,8 @@ class Verdicts(Case):
         output = self.says_once(3, "--state prints the same before and after", *ORDERS, "--state", "cat typo | sort",
                                 *KILL, "--", *WORKER)
         self.assertIn("typo", output)
-        self.sim(1, *ORDERS, "--state", 'echo ok; test "$(wc -l < "$QUERN_SIM_DIR/done")" = 2', *KILL, *QUICK, "--", *WORKER)
+        self.sim(1, *ORDERS, "--state", 'echo ok; test "$(wc -l < "$QUERN_SIM_DIR/done")" = 2', *KILL, *QUICK,
+                 "--", *WORKER)
 
     def test_a_state_that_never_repeats_is_inconclusive(self):
         self.says_once(3, "--state differs between two runs", *ORDERS, "--state", "date +%s%N", "--", *WORKER)
@@ -112,7 +113,8 @@ class Verdicts(Case):
         self.addCleanup(server.shutdown)
         for mode, response in ("prefer", "N"), ("require", "S"):
             self.env["DATABASE_URL"] = f"postgres://127.0.0.1:{server.server_address[1]}/test?sslmode={mode}"
-            self.sim(0, *ORDERS, "--dependency", "DATABASE_URL", "--check", KEEP, *KILL, *QUICK, "--", *WORKER, "ask-tls")
+            self.sim(0, *ORDERS, "--dependency", "DATABASE_URL", "--check", KEEP, *KILL, *QUICK,
+                     "--", *WORKER, "ask-tls")
             self.assertEqual(self.lines("done")[0], response)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")

@@ -4,7 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
-#include <thread>
+
+#include "system/os/quiet_thread.h"
 
 namespace quern::harness {
 namespace {
@@ -36,7 +37,7 @@ TEST(SimulatorAllocator, a_block_is_never_given_to_two_threads) {
         }
     };
     const auto in_two_threads = [&churn] {
-        std::thread other(churn, 'a');
+        auto other = os::start_quiet_thread("other", [&churn] { churn('a'); });
         churn('b');
         other.join();
         std::_Exit(0);
