@@ -99,6 +99,7 @@ private:
     Result<void> accept_late_deletes();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> make_queues(bool with_messages, bool opens);
+    Result<std::optional<wire::Response>> look_at(QueueId queue, wire::Operation operation);
     Result<void> find_stored();
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
@@ -305,21 +306,28 @@ Result<void> Restore::make_queues(bool with_messages, bool opens) {
     }
 }
 
+// Returns nothing if the administrator may not: the queue is another account's, or its policy denies it.
+Result<std::optional<wire::Response>> Restore::look_at(QueueId queue, wire::Operation operation) {
+    const Result<Calls::Answers> answers = calls_.ask_all({request_of(std::move(operation), queue)});
+    if (answers) return std::optional(answers->front());
+    const ErrorCode code = answers.error().code;
+    if (code != ErrorCode::access_denied && code != ErrorCode::queue_does_not_exist) return fail(answers.error());
+    return std::optional<wire::Response>();
+}
+
 // A queue skips the numbers that it has. Releases up to 0.2.0 number a queue's partitions one after the other, so resuming
 // their work in send order would lose messages.
 Result<void> Restore::find_stored() {
     for (auto& [id, filling] : fillings_) {
         if (!filling.is_closed || catalogue_.find_queue(id)->parts.all.size() <= 1) continue;
-        const auto ask = [this, queue = filling.id](wire::Operation operation) -> Result<wire::Response> {
-            const Result<Calls::Answers> answers = calls_.ask_all({request_of(std::move(operation), queue)});
-            return answers ? Result<wire::Response>(answers->front()) : fail(answers.error());
-        };
-        const auto status = body_of<wire::QueueStatusResponse>(ask(wire::QueueStatusRequest{}));
-        if (!status) return fail(status.error());
-        if (status->counters.sent == 0) continue;
-        const auto last = body_of<wire::PeekResponse>(ask(wire::PeekRequest{MessageSeq(status->counters.sent)}));
-        if (!last) return fail(last.error());
-        if (!last->messages.empty()) filling.stored = last->messages.front().message;
+        const auto counted = look_at(filling.id, wire::QueueStatusRequest{});
+        if (!counted) return fail(counted.error());
+        const auto* status = *counted ? std::get_if<wire::QueueStatusResponse>(&(*counted)->body) : nullptr;
+        if (status == nullptr || status->counters.sent == 0) continue;
+        const auto peeked = look_at(filling.id, wire::PeekRequest{MessageSeq(status->counters.sent)});
+        if (!peeked) return fail(peeked.error());
+        const auto* last = *peeked ? std::get_if<wire::PeekResponse>(&(*peeked)->body) : nullptr;
+        if (last != nullptr && !last->messages.empty()) filling.stored = last->messages.front().message;
     }
     return {};
 }
@@ -371,17 +379,19 @@ Result<void> Restore::make_up_for_waiting() {
 
 // Time that the clocks have jumped over does not count for retention, so only the queues know whether messages expired.
 // The first round waits for their leaders, and the pause lets those sweep. A long sweep may not have reached every queue,
-// so one expired message confirms the whole list.
+// so one expired message confirms the whole list. So does a queue that cannot be asked.
 Result<void> Restore::confirm_expiry() {
     std::vector<wire::Request> requests;
     std::vector<std::string> names;
     for (const auto& [id, filling] : fillings_) {
         if (!filling.is_overdue) continue;
-        requests.push_back(request_of(wire::QueueStatusRequest{}, filling.id));
+        const auto led = look_at(filling.id, wire::QueueStatusRequest{});
+        if (!led) return fail(led.error());
+        if (*led) requests.push_back(request_of(wire::QueueStatusRequest{}, filling.id));
         names.push_back(catalogue_.find_queue(id)->name.name);
     }
-    if (requests.empty()) return {};
-    if (Result<void> led = without_answers(calls_.ask_all(requests)); !led) return led;
+    if (names.empty()) return {};
+    if (requests.size() < names.size()) restored_.queues_expired = names;
     calls_.wait(Duration::seconds(5));
     const Result<Calls::Answers> answers = calls_.ask_all(std::move(requests));
     if (!answers) return fail(answers.error());

@@ -177,6 +177,23 @@ TEST_F(PartitionedBackup, a_restore_that_was_begun_in_another_order_is_not_resum
     EXPECT_EQ(fresh.peek("jobs").size(), 1u);
 }
 
+TEST_F(Backup, a_partitioned_queue_that_the_administrator_may_not_read_is_restored) {
+    Place hot({.balance = metadata::Balance::on});
+    const auto key = hot.get<wire::CreateUserResponse>("", wire::CreateUserRequest{"far", "200000000002"});
+    ASSERT_EQ(hot.code("", wire::GrantRequest{"far", {metadata::Effect::allow, metadata::queue_actions, ""}}),
+              ErrorCode::ok);
+    hot.ask_through(hot.site.calls_of(hot.site.add_client(key.key_id, key.secret)));
+    hot.make("jobs", {{.partitions = 2}, {}, metadata::QueuePolicies{.min_partitions = 2}});
+    hot.pass(Duration::seconds(30));
+    ASSERT_EQ(hot.get<wire::QueueStatusResponse>("jobs", wire::QueueStatusRequest{}).parts.size(), 2u);
+    for (int i = 0; i < 4; ++i) hot.send("jobs", "theirs");
+    ASSERT_TRUE(create(hot.calls, store, {}));
+    Place fresh;
+    ASSERT_TRUE(fresh.restore_from(store));
+    fresh.ask_through(fresh.site.calls_of(fresh.site.add_client(key.key_id, key.secret)));
+    EXPECT_EQ(fresh.peek("jobs").size(), 4u);
+}
+
 TEST_F(Backup, one_that_takes_longer_than_a_cut_s_patience_keeps_its_cut) {
     old.make("jobs");
     for (int i = 0; i < 8; ++i) old.send("jobs", std::string(1'000'000, 'x'));
