@@ -80,8 +80,7 @@ bool has_narrow_log(const RunPlan& plan) {
 LatencyBounds latency_bounds(const RunPlan& plan) {
     // A receive asks each partition in turn.
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
-    // Each permission that a tour takes away makes other calls start again. That may outlast a hurried client.
-    const bool hurried = plan.request_timeout_ms < (plan.tours != 0 ? call_ms_max(plan) : quick_call_ms_max);
+    const bool hurried = plan.request_timeout_ms < call_ms_max(plan);
     return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds(),
             hurried ? plan.request_timeout_ms : INT64_MAX};
 }
