@@ -274,7 +274,8 @@ private:
         if (!options_.confirm_next) return true;
         if (stopped_) return false;
         options_.confirm_next();
-        return run_once(failure.scenario, "confirming the shrunk scenario").status == Status::failed;
+        const RunResult result = run_once(failure.scenario, "confirming the shrunk scenario");
+        return result.status == Status::failed && result.check == failure.result.check;
     }
 
     void save_scenario() {

@@ -99,7 +99,7 @@ Attempt relay_problem(Attempt relayed) {
 
 Attempt compared_with(const std::string& expected, Attempt made) {
     consumer::RunResult& result = made.result;
-    if (result.status != Status::passed || made.ended_early) return made;
+    if (result.status != Status::passed || !result.ran_workers) return made;
     const StateDifference difference = compare_states(expected, made.state);
     if (difference.empty()) return made;
     result.details = difference.lines();

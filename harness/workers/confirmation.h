@@ -27,8 +27,7 @@ constexpr std::string_view state_command_check = "state command";
 struct Attempt {
     consumer::RunResult result{};
     gateway::Observations observed{};
-    std::string state{};       // the output of the scenario's state command
-    bool ended_early = false;  // no worker was started, so there is no state
+    std::string state{};  // the output of the scenario's state command
     // The output before the input was sent. Only runs without faults have it, and only if the command succeeded.
     std::optional<std::string> state_before{};
     std::string state_errors{};  // the last line of its standard error

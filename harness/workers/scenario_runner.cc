@@ -78,8 +78,8 @@ public:
             add_output(fmt::format("worker {}", worker), pool_.output(worker), result);
         for (const Command& command : commands_) add_output(command.name, command.output, result);
         result.ran_workers = ran;
-        return {std::move(result),        gateway_.observations(), std::move(state_), !ran,
-                std::move(state_before_), std::move(state_errors_)};
+        return {std::move(result), gateway_.observations(), std::move(state_), std::move(state_before_),
+                std::move(state_errors_)};
     }
 
 private:

@@ -66,6 +66,17 @@ TEST_F(Explore, a_shrunk_scenario_that_cannot_be_confirmed_does_not_replace_the_
     EXPECT_EQ(read_scenario(failure.file).value().messages, base.messages);
 }
 
+TEST_F(Explore, a_failure_of_another_check_does_not_confirm_a_shrunk_scenario) {
+    bool confirms = false;
+    options.confirm_next = [&confirms] { confirms = true; };
+    const RunFunction run = [&](const Scenario& scenario) {
+        RunResult result = consumer(Bug::not_idempotent)(scenario);
+        if (std::exchange(confirms, false)) result.check = "another check";
+        return result;
+    };
+    EXPECT_FALSE(failure_of(explore(options, base, run, {})).shrunk);
+}
+
 TEST_F(Explore, a_test_without_time_for_seeds_says_so) {
     options.seeds = 5;
     options.time_limit = Duration::seconds(2);
