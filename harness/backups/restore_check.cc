@@ -94,7 +94,7 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
     }
     const uint64_t users = keys != nullptr ? contents.manifest().users : 0;
     if (restored && (restored->users != users || restored->users_kept.size() != std::min<uint64_t>(users, 1) ||
-                     !restored->queues_expired.empty()))
+                     !restored->queues_expired.empty() || !restored->queues_maybe_expired.empty()))
         return wrong("the restore reports other users than it had to restore, or expired messages");
     if (!restored) return {};
     const std::vector<std::string>& differences = restored->comparison.differences;

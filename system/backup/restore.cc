@@ -59,6 +59,11 @@ Result<void> without_answers(const Result<Calls::Answers>& answers) {
     return answers ? Result<void>() : fail(answers.error());
 }
 
+// True for what an administrator is told about another account's queue, or one whose policy denies the request.
+bool is_hidden_queue(const Error& error) {
+    return error.code == ErrorCode::access_denied || error.code == ErrorCode::queue_does_not_exist;
+}
+
 class Restore {
 public:
     Restore(Calls& calls, const Contents& contents, const RestoreOptions& options)
@@ -82,8 +87,6 @@ private:
         int64_t longer_ms = 0;    // is added to its retention
         bool is_closed = false;   // no earlier run has opened it
         bool is_overdue = false;  // no retention makes up for the time that it was closed
-        // The last message that an earlier run has stored, if the queue had partitions.
-        std::optional<wire::ReceivedMessage> stored{};
 
         ClusterTime without_lead(ClusterTime time) const { return time.plus_ms(-std::min(time.ms, lead_ms)); }
         ClusterTime new_send_time(ClusterTime sent) const {
@@ -98,9 +101,8 @@ private:
     Result<void> check_differences();
     Result<void> accept_late_deletes();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
+    Result<void> begin();
     Result<void> make_queues(bool with_messages, bool opens);
-    Result<std::optional<wire::Response>> look_at(QueueId queue, wire::Operation operation);
-    Result<void> find_stored();
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
     Result<void> make_up_for_waiting();
@@ -115,6 +117,7 @@ private:
     std::map<QueueId, Filling> fillings_;               // by their old ids
     std::vector<wire::ListUsersResponse::User> users_;  // that the new cluster has already
     uint32_t level_ = newest_level;                     // of the new cluster
+    bool in_send_order_ = false;
     uint64_t messages_ = 0;
     Restored restored_;
 };
@@ -137,8 +140,16 @@ Result<void> Restore::look_at_cluster() {
     restored_.turned_on_late_deletes =
         old.accepts_late_deletes && !now.accepts_late_deletes && level_ >= lossless_level;
     const bool resumes = now.upkeep.restoring == cut_;
+    if (std::ranges::any_of(catalogue_.queues_after({}, SIZE_MAX), &metadata::QueueRecord::is_further_part)) {
+        in_send_order_ = resumes ? now.upkeep.restores_in_send_order : level_ >= evidence_level;
+        if (!in_send_order_) {
+            restored_.comparison.warnings.emplace_back(
+                "messages of partitioned queues may have later send times than before, since the restore began below "
+                "feature level 8 or with an earlier quern");
+        }
+    }
     if (status->queues > 0 && !resumes) {
-        if (Result<void> begun = tell(metadata::ChangeUpkeep::Step::begin_restore); !begun) return begun;
+        if (Result<void> begun = begin(); !begun) return begun;
     }
     if (Result<void> listed = list_users(); !listed) return listed;
     if (options_.old_keys == nullptr) return {};
@@ -257,6 +268,11 @@ Result<void> Restore::tell(metadata::ChangeUpkeep::Step step) {
     return without_answers(calls_.ask_all({request_of(wire::UpkeepRequest{{step, cut_, version}})}));
 }
 
+Result<void> Restore::begin() {
+    using Step = metadata::ChangeUpkeep::Step;
+    return tell(in_send_order_ ? Step::begin_restore_in_send_order : Step::begin_restore);
+}
+
 // The time by which messages become younger follows from the record, so it is the same in each run.
 void Restore::take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens) {
     const int64_t retention_ms = was.attributes.retention_ms;
@@ -306,46 +322,13 @@ Result<void> Restore::make_queues(bool with_messages, bool opens) {
     }
 }
 
-// Returns nothing if the administrator may not: the queue is another account's, or its policy denies it.
-Result<std::optional<wire::Response>> Restore::look_at(QueueId queue, wire::Operation operation) {
-    const Result<Calls::Answers> answers = calls_.ask_all({request_of(std::move(operation), queue)});
-    if (answers) return std::optional(answers->front());
-    const ErrorCode code = answers.error().code;
-    if (code != ErrorCode::access_denied && code != ErrorCode::queue_does_not_exist) return fail(answers.error());
-    return std::optional<wire::Response>();
-}
-
-// A queue skips the numbers that it has. Releases up to 0.2.0 number a queue's partitions one after the other, so resuming
-// their work in send order would lose messages.
-Result<void> Restore::find_stored() {
-    for (auto& [id, filling] : fillings_) {
-        if (!filling.is_closed || catalogue_.find_queue(id)->parts.all.size() <= 1) continue;
-        const auto counted = look_at(filling.id, wire::QueueStatusRequest{});
-        if (!counted) return fail(counted.error());
-        const auto* status = *counted ? std::get_if<wire::QueueStatusResponse>(&(*counted)->body) : nullptr;
-        if (status == nullptr || status->counters.sent == 0) continue;
-        const auto peeked = look_at(filling.id, wire::PeekRequest{MessageSeq(status->counters.sent)});
-        if (!peeked) return fail(peeked.error());
-        const auto* last = *peeked ? std::get_if<wire::PeekResponse>(&(*peeked)->body) : nullptr;
-        if (last != nullptr && !last->messages.empty()) filling.stored = last->messages.front().message;
-    }
-    return {};
-}
-
 // The partitions of a queue become one. The numbers follow from the order of the messages, so they are the same in each
 // run.
 Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
     std::map<QueueId, std::string> pages;
     for (queue::SavedMessage& message : messages) {
-        const metadata::QueueRecord& whole = contents_.whole_of(message.id.queue);
-        Filling& filling = fillings_.at(whole.id);
+        Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
         filling.last = filling.last.next();
-        if (filling.stored && filling.stored->seq == filling.last &&
-            filling.stored->content.text() != as_text(message.content)) {
-            return fail(Error(ErrorCode::unsupported_operation,
-                              "an earlier version of quern began to restore queue " + whole.name.name +
-                                  "; finish the restore with that version, or start again on a new cluster"));
-        }
         message.id = {filling.id, filling.last};
         message.target = {};
         message.due = filling.without_lead(message.due);
@@ -379,19 +362,20 @@ Result<void> Restore::make_up_for_waiting() {
 
 // Time that the clocks have jumped over does not count for retention, so only the queues know whether messages expired.
 // The first round waits for their leaders, and the pause lets those sweep. A long sweep may not have reached every queue,
-// so one expired message confirms the whole list. So does a queue that cannot be asked.
+// so one expired message confirms the whole list.
 Result<void> Restore::confirm_expiry() {
     std::vector<wire::Request> requests;
     std::vector<std::string> names;
+    restored_.queues_maybe_expired.clear();
     for (const auto& [id, filling] : fillings_) {
         if (!filling.is_overdue) continue;
-        const auto led = look_at(filling.id, wire::QueueStatusRequest{});
-        if (!led) return fail(led.error());
-        if (*led) requests.push_back(request_of(wire::QueueStatusRequest{}, filling.id));
         names.push_back(catalogue_.find_queue(id)->name.name);
+        wire::Request request = request_of(wire::QueueStatusRequest{}, filling.id);
+        const Result<void> led = without_answers(calls_.ask_all({request}));
+        if (!led && !is_hidden_queue(led.error())) return led;
+        led ? requests.push_back(std::move(request)) : restored_.queues_maybe_expired.push_back(names.back());
     }
-    if (names.empty()) return {};
-    if (requests.size() < names.size()) restored_.queues_expired = names;
+    if (requests.empty()) return {};
     calls_.wait(Duration::seconds(5));
     const Result<Calls::Answers> answers = calls_.ask_all(std::move(requests));
     if (!answers) return fail(answers.error());
@@ -416,13 +400,13 @@ Result<Restored> Restore::run() {
     const Result<std::map<QueueId, Contents::Backlog>> backlogs = contents_.verify([](uint64_t) {});
     if (!backlogs) return fail(backlogs.error());
     for (const auto& [id, backlog] : *backlogs) fillings_[id].backlog = backlog;
-    Result<void> done = tell(Step::begin_restore);
+    Result<void> done = begin();
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
     if (done && restored_.turned_on_late_deletes) done = accept_late_deletes();
     if (done) done = make_queues(true, false);
-    if (done) done = find_stored();
-    if (done) done = visit_in_send_order(contents_, std::bind_front(&Restore::fill, this));
+    const Contents::Visit store = std::bind_front(&Restore::fill, this);
+    if (done) done = in_send_order_ ? visit_in_send_order(contents_, store) : contents_.visit(store);
     if (done) done = make_queues(false, true);
     if (done) done = make_up_for_waiting();
     if (done) done = confirm_expiry();
@@ -430,7 +414,7 @@ Result<Restored> Restore::run() {
     if (done) done = tell(Step::end_restore);
     if (done) return restored_;
     Error error = done.error();
-    if (error.code != ErrorCode::not_found && error.code != ErrorCode::unsupported_operation)
+    if (error.code != ErrorCode::not_found)
         error.detail = cause_of(error) + "; the restore is incomplete; run the same command again to resume it";
     return fail(std::move(error).with_outcome(Outcome::unknown).with_advice());
 }

@@ -28,6 +28,8 @@ struct Restored {
     // The policies of these name a user by an aws:userid that the user does not have in this cluster.
     std::vector<std::string> queues_with_old_user_ids;
     Comparison comparison;
+    // These were closed for as long as `queues_expired`, but the administrator may not read whether messages expired.
+    std::vector<std::string> queues_maybe_expired;
 };
 
 // Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or

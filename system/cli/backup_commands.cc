@@ -193,12 +193,16 @@ Result<int> restore_backup(const Work& work) {
         *work.calls, *contents, {keys ? &*keys : nullptr, work.shown_in(progress), work.options.allow_differences});
     progress.clear();
     if (!restored) return fail(restored.error());
-    if (!restored->queues_expired.empty()) {
+    const bool have_expired = !restored->queues_expired.empty();
+    if (have_expired || !restored->queues_maybe_expired.empty()) {
         return fail(
-            Error(ErrorCode::timed_out,
-                  fmt::format("the restore has finished, but took so long that messages expired in some or all of "
-                              "these queues: {}; restore into a new cluster, or purge them and use `quern backup send`",
-                              fmt::join(restored->queues_expired, ", ")))
+            Error(
+                ErrorCode::timed_out,
+                fmt::format("the restore has finished, but took so long that messages {}: {}; restore into a new "
+                            "cluster, or purge them and use `quern backup send`",
+                            have_expired ? "expired in some or all of these queues"
+                                         : "may have expired in these queues, which you are not allowed to read",
+                            fmt::join(have_expired ? restored->queues_expired : restored->queues_maybe_expired, ", ")))
                 .with_outcome(Outcome::applied)
                 .with_advice());
     }

@@ -19,7 +19,8 @@ constexpr uint16_t upkeep_catalogue_format_version = 8;
 // This one is written once the cluster has used a setting or a policy extension that needs lossless_level. Until then
 // the previous release's `quern backup` can read its snapshots.
 constexpr uint16_t extended_catalogue_format_version = 9;
-// This one is written once a queue has had the totals of a removed partition, which needs evidence_level.
+// This one is written once a queue has had the totals of a removed partition, or a restore has begun in send order.
+// Both need evidence_level.
 constexpr uint16_t totals_catalogue_format_version = 10;
 // A cluster at a lower level writes the one that all of its nodes can read.
 constexpr uint16_t mobile_catalogue_format_version = 6;

@@ -229,14 +229,17 @@ struct ChangeUpkeep {
         wish_to_stop,  // `nodes`
         // `nodes` take the reservation over from whoever got it at `time`. queue_changed: another one was faster.
         reserve_stop,
+        begin_restore_in_send_order,  // from evidence_level; only the step that began a restore can resume it
     };
     Step step = Step::begin_cut;
     ClusterTime time{};
     int64_t number = 0;
     Nodes nodes{};
 };
-constexpr std::array<std::string_view, 8> upkeep_step_names = {
-    "begin_cut", "keep_cut", "end_cut", "note_backup", "begin_restore", "end_restore", "wish_to_stop", "reserve_stop"};
+constexpr std::array<std::string_view, 9> upkeep_step_names = {
+    "begin_cut",    "keep_cut",      "end_cut",
+    "note_backup",  "begin_restore", "end_restore",
+    "wish_to_stop", "reserve_stop",  "begin_restore_in_send_order"};
 // Makes a user of a backup, with a new id. A user who has that name already stays as he is.
 struct RestoreUser {
     ClusterTime cut;

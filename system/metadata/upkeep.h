@@ -30,6 +30,10 @@ struct Upkeep {
     ClusterTime stop_reserved{};
     std::map<NodeId, ClusterTime> stop_wishes{};  // when somebody last said that he waits to stop the node
 
+    // How the restore numbers the messages of a partitioned queue: by send time, or one partition after the other. A queue
+    // skips the numbers that it has, so resuming in another order would lose messages.
+    bool restores_in_send_order = false;
+
     bool operator==(const Upkeep&) const = default;
 
     bool has_cut(ClusterTime now) const { return now < cut_until; }

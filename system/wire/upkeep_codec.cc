@@ -15,7 +15,7 @@ Offset<fb::Upkeep> make_upkeep(FlatBufferBuilder& builder, const metadata::Upkee
     const auto times = builder.CreateVector(wished);
     return fb::CreateUpkeep(builder, upkeep.cut.ms, upkeep.cut_until.ms, upkeep.cutter, upkeep.backup.ms,
                             upkeep.backup_interval_ms, upkeep.restoring.ms, nodes[0], upkeep.stop_reserved.ms, nodes[1],
-                            times);
+                            times, upkeep.restores_in_send_order);
 }
 
 metadata::Upkeep read_upkeep(Reader& reader, const fb::Upkeep* from) {
@@ -29,6 +29,7 @@ metadata::Upkeep read_upkeep(Reader& reader, const fb::Upkeep* from) {
                             time(from->restoring_ms()),
                             read_nodes(reader, from->stopping()),
                             time(from->stop_reserved_ms())};
+    upkeep.restores_in_send_order = from->restores_in_send_order();
     const metadata::Nodes wishing = read_nodes(reader, from->wishing());
     reader.require(reader.count(from->wished_ms()) == wishing.size(), "wishes to stop are counted wrong");
     for (size_t i = 0; i < wishing.size() && reader.ok(); ++i)
@@ -54,7 +55,8 @@ Offset<void> make_upkeep_command(FlatBufferBuilder& builder, const metadata::Res
 }
 
 metadata::ChangeUpkeep read_upkeep_command(Reader& reader, const fb::ChangeUpkeep& from) {
-    return {reader.in_range(from.step(), metadata::ChangeUpkeep::Step::reserve_stop, "a step of upkeep is unknown"),
+    return {reader.in_range(from.step(), metadata::ChangeUpkeep::Step::begin_restore_in_send_order,
+                            "a step of upkeep is unknown"),
             {from.time_ms()},
             from.number(),
             read_nodes(reader, from.nodes())};

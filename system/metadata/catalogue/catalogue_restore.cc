@@ -51,7 +51,13 @@ std::optional<Error> CatalogueState::begin_restore(const ChangeUpkeep& command) 
     if (command.time.ms <= 0 || command.number < 0 || command.number > restored_version_max)
         return Error(ErrorCode::invalid_argument, "no backup has such a cut or version");
     ClusterTime& restoring = settings.upkeep.restoring;
-    if (restoring == command.time) return std::nullopt;
+    const bool in_send_order = command.step == ChangeUpkeep::Step::begin_restore_in_send_order;
+    if (restoring == command.time) {
+        if (in_send_order == settings.upkeep.restores_in_send_order) return std::nullopt;
+        return Error(ErrorCode::already_exists,
+                     "another version of quern began this restore; run the command again, with a quern as new as the "
+                     "cluster");
+    }
     if (restoring.ms != 0) {
         return Error(ErrorCode::already_exists,
                      "another backup is being restored into this cluster; finish that one with --cut " +
@@ -63,6 +69,8 @@ std::optional<Error> CatalogueState::begin_restore(const ChangeUpkeep& command) 
                                                     "; restore into a new cluster, or use `quern backup send`");
     }
     restoring = command.time;
+    settings.upkeep.restores_in_send_order = in_send_order;
+    uses_totals |= in_send_order;
     const int64_t used = settings.level >= evidence_level
                              ? std::max(command.number, static_cast<int64_t>(version.value))
                              : command.number;

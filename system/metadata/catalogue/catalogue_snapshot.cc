@@ -117,6 +117,7 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     for (auto& [id, group] : state.groups) read_elastic(reader, group);
     if (reader.version() >= upkeep_catalogue_format_version) read_upkeep(reader, state.settings.upkeep);
     state.uses_totals = reader.version() == totals_catalogue_format_version;
+    state.settings.upkeep.restores_in_send_order = state.uses_totals && reader.below(2) == 1;
     state.uses_extensions =
         state.uses_totals ? reader.below(2) == 1 : reader.version() == extended_catalogue_format_version;
     if (state.uses_extensions) {
@@ -200,7 +201,10 @@ ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_by
         for (const auto& [id, node] : state.nodes) write_elastic(writer, node);
         for (const auto& [id, group] : state.groups) write_elastic(writer, group);
         if (format >= upkeep_catalogue_format_version) write_upkeep(writer, settings.upkeep);
-        if (format == totals_catalogue_format_version) writer.u8(state.uses_extensions ? 1 : 0);
+        if (format == totals_catalogue_format_version) {
+            writer.u8(settings.upkeep.restores_in_send_order ? 1 : 0);
+            writer.u8(state.uses_extensions ? 1 : 0);
+        }
         if (format >= extended_catalogue_format_version && state.uses_extensions) {
             writer.u8(settings.encrypted_disks ? 1 : 0);
             writer.u8(settings.accepts_late_deletes ? 1 : 0);

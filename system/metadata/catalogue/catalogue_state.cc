@@ -54,7 +54,9 @@ uint32_t level_needed(const Command& command) {
     if (const QueuePolicies* policies = policies_of(command); policies != nullptr && policies->has_extensions()) {
         return lossless_level;
     }
-    if (is_one_of<ChangeUpkeep, RestoreUser, RestoreQueue>(command)) return upkeep_level;
+    if (const auto* change = std::get_if<ChangeUpkeep>(&operation))
+        return change->step == ChangeUpkeep::Step::begin_restore_in_send_order ? evidence_level : upkeep_level;
+    if (is_one_of<RestoreUser, RestoreQueue>(command)) return upkeep_level;
     if (const auto* create = std::get_if<CreateQueue>(&operation)) {
         if (create->name.has_region()) return ordered_level;
         if (is_fifo_name(create->name.name) || create->attributes.has_rules() || create->policies) return ordered_level;

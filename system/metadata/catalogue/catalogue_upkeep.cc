@@ -74,10 +74,13 @@ CatalogueState::Result CatalogueState::run(const ChangeUpkeep& command) {
             upkeep.backup = std::max(upkeep.backup, command.time);
             upkeep.backup_interval_ms = command.number;
             break;
-        case Step::begin_restore: refusal = begin_restore(command); break;
+        case Step::begin_restore:
+        case Step::begin_restore_in_send_order: refusal = begin_restore(command); break;
         case Step::end_restore:
             refusal = check_restore(command.time);
-            if (!refusal) upkeep.restoring = {};
+            if (refusal) break;
+            upkeep.restoring = {};
+            upkeep.restores_in_send_order = false;
             break;
         case Step::wish_to_stop:
         case Step::reserve_stop: refusal = ask_to_stop(command); break;

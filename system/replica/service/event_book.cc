@@ -117,7 +117,8 @@ struct Describe {
         using Step = metadata::ChangeUpkeep::Step;
         if (c.step == Step::begin_cut) return said("backup_begun", "A backup was started");
         if (c.step == Step::note_backup) return said("backup_completed", "A backup was completed");
-        if (c.step == Step::begin_restore) return said("restore_begun", "A restore was started");
+        if (c.step == Step::begin_restore || c.step == Step::begin_restore_in_send_order)
+            return said("restore_begun", "A restore was started");
         if (c.step == Step::end_restore) return said("restore_completed", "The restore was completed");
         if (c.step != Step::reserve_stop) return {};
         return said("stop_reserved", "Node {}{} may stop, as requested", c.nodes.front().value,

@@ -130,12 +130,12 @@ struct PartitionedBackup : Backup {
         ASSERT_TRUE(backup::create(hot.calls, store, {}));
     }
     // Stops the restore when `stored` messages are in the new cluster.
-    Result<Restored> restore_until(uint64_t stored) {
+    Result<Restored> restore_until(Place& place, uint64_t stored) {
         uint64_t read = 0;
         const auto run_until = [&](Callback<bool()> done, Duration within) {
-            fresh.site.world().run_until(std::move(done), within);
+            place.site.world().run_until(std::move(done), within);
         };
-        Calls calls(fresh.site.add_client(), run_until, [&] { return read > stored; });
+        Calls calls(place.site.add_client(), run_until, [&] { return read > stored; });
         return restore(calls, Contents::open(store, {}).value(), {nullptr, [&read](uint64_t done) { read = done; }});
     }
 
@@ -151,8 +151,8 @@ TEST_F(PartitionedBackup, messages_keep_their_order_and_send_times_also_if_the_r
         return Result<void>();
     }));
     fresh.pass(Duration::seconds(300));
-    ASSERT_FALSE(restore_until(count / 2));
-    ASSERT_TRUE(restore_until(UINT64_MAX));
+    ASSERT_FALSE(restore_until(fresh, count / 2));
+    ASSERT_TRUE(restore_until(fresh, UINT64_MAX));
     EXPECT_EQ(fresh.peek("plain").size(), 1u);
     for (size_t i = 0; i < count; ++i) {
         const auto message =
@@ -162,19 +162,25 @@ TEST_F(PartitionedBackup, messages_keep_their_order_and_send_times_also_if_the_r
     }
 }
 
-TEST_F(PartitionedBackup, a_restore_that_was_begun_in_another_order_is_not_resumed) {
-    ASSERT_FALSE(restore_until(0));
-    const auto status = fresh.get<wire::QueueStatusResponse>("jobs", wire::QueueStatusRequest{});
-    const QueueId id = status.record.id;
-    std::string page;
-    queue::append_saved(
-        {.id = {id, MessageSeq(1)}, .sent = status.now, .body_bytes = 1, .content = as_bytes(std::string_view("3"))},
-        page);
-    ASSERT_TRUE(fresh.calls.ask_all({request_of(wire::RestoreMessagesRequest{Buffer::copy_of(page)}, id)}));
-    const Result<Restored> resumed = restore_until(UINT64_MAX);
-    ASSERT_FALSE(resumed);
-    EXPECT_TRUE(resumed.error().detail.starts_with("an earlier version of quern began")) << resumed.error().detail;
-    EXPECT_EQ(fresh.peek("jobs").size(), 1u);
+TEST_F(PartitionedBackup, a_restore_that_began_before_an_upgrade_is_resumed_in_its_own_order) {
+    Place earlier({.storage_nodes = 1, .first_level = lossless_level});
+    ASSERT_FALSE(restore_until(earlier, count / 2));
+    ASSERT_FALSE(earlier.peek("jobs").empty());
+    ASSERT_EQ(earlier.code("", wire::SetClusterRequest{{metadata::Setting::level, evidence_level}}), ErrorCode::ok);
+    const Restored restored = restore_until(earlier, UINT64_MAX).value();
+    EXPECT_TRUE(restored.comparison.warnings.at(0).starts_with("messages of partitioned queues may have later"));
+    std::set<size_t> found;
+    for (size_t i = 0; i < count; ++i) {
+        const auto peeked = earlier.get<wire::PeekResponse>("jobs", wire::PeekRequest{MessageSeq(i + 1)});
+        found.insert(std::stoul(std::string(peeked.messages.at(0).message.body())));
+    }
+    EXPECT_EQ(found.size(), count);
+}
+
+TEST_F(PartitionedBackup, an_earlier_release_cannot_resume_a_restore_in_send_order) {
+    ASSERT_FALSE(restore_until(fresh, count / 2));
+    const ClusterTime cut = Contents::open(store, {})->manifest().cut;
+    EXPECT_EQ(fresh.code("", wire::UpkeepRequest{{Step::begin_restore, cut}}), ErrorCode::already_exists);
 }
 
 TEST_F(Backup, a_partitioned_queue_that_the_administrator_may_not_read_is_restored) {

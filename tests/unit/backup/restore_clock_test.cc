@@ -27,6 +27,22 @@ TEST(BackupRestore, messages_that_expire_in_a_closed_queue_are_reported) {
     EXPECT_TRUE(fresh.bodies("jobs").empty());
 }
 
+TEST(BackupRestore, expiry_in_a_queue_that_the_administrator_may_not_read_is_reported_as_unknown) {
+    BackedUp old;
+    const auto key = old.get<wire::CreateUserResponse>("", wire::CreateUserRequest{"far", "200000000002"});
+    ASSERT_EQ(old.code("", wire::GrantRequest{"far", {metadata::Effect::allow, metadata::queue_actions, ""}}),
+              ErrorCode::ok);
+    old.ask_through(old.site.calls_of(old.site.add_client(key.key_id, key.secret)));
+    old.make("jobs", {{.retention_ms = metadata::retention_ms_max}, {}});
+    old.send("jobs", "theirs");
+    old.back_up();
+    BackedUp fresh;
+    const auto rest = [&fresh](uint64_t) { switch_off_for(fresh, 15); };
+    const Restored restored = restore(fresh.calls, Contents::open(old.store, {}).value(), {nullptr, rest}).value();
+    EXPECT_EQ(restored.queues_expired, Bodies{});
+    EXPECT_EQ(restored.queues_maybe_expired, Bodies{"jobs"});
+}
+
 TEST(BackupRestore, a_jump_of_the_clocks_is_not_reported_as_a_loss) {
     BackedUp old;
     old.make("jobs", {});

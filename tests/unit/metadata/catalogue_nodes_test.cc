@@ -34,6 +34,21 @@ TEST_F(CatalogueNodes, ids_count_from_that_of_the_first_user) {
     EXPECT_GT(state.version.value, 8'000'000u) << "a resumed restore knows its users by this gap";
 }
 
+TEST_F(CatalogueNodes, the_order_of_a_restore_needs_the_evidence_level_and_survives_a_snapshot) {
+    Bootstrap bootstrap = make_bootstrap();
+    bootstrap.level = lossless_level;
+    ASSERT_EQ(error_of(run(bootstrap)), ErrorCode::ok);
+    const ChangeUpkeep begin{ChangeUpkeep::Step::begin_restore_in_send_order, ClusterTime{1}, 5};
+    EXPECT_EQ(error_of(run(begin)), ErrorCode::unsupported_operation);
+    ASSERT_EQ(error_of(run(SetCluster{Setting::level, evidence_level})), ErrorCode::ok);
+    ASSERT_EQ(error_of(run(begin)), ErrorCode::ok);
+    CatalogueState restored;
+    ASSERT_TRUE(restored.restore(state.freeze(100).chunks()));
+    EXPECT_TRUE(restored.settings.upkeep.restores_in_send_order);
+    ASSERT_EQ(error_of(run(ChangeUpkeep{ChangeUpkeep::Step::end_restore, ClusterTime{1}})), ErrorCode::ok);
+    EXPECT_TRUE(state.settings.upkeep == Upkeep{});
+}
+
 TEST_F(CatalogueNodes, ids_count_from_one_below_the_evidence_level) {
     Bootstrap bootstrap = make_bootstrap();
     bootstrap.level = lossless_level;
