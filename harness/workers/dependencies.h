@@ -17,7 +17,7 @@ Result<std::vector<gateway::Dependency>> find_dependencies(const std::vector<std
 // Connects to a server until that succeeds, since the setup may only just have started it.
 //
 // It also finds the address that the relay must use. Network::connect() would look a name up on another thread, which
-// corrupts the heap of quern-sim's single-threaded allocator (harness/main/fast_malloc.cc).
+// turns off quern-sim's fast allocator (harness/main/fast_malloc.cc).
 class ServerProbe {
 public:
     ServerProbe(Env& env, const Endpoint& server);

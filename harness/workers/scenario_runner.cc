@@ -295,10 +295,10 @@ private:
     const gateway::Patience patience_;
     RunDirectory directory_;  // outlives the processes
     Environment environment_;
+    std::string state_;  // a command writes here until it is destroyed
     std::list<Command> commands_;
     WorkerPool pool_;
     std::vector<gateway::Dependency> dependencies_;
-    std::string state_;
     std::optional<std::string> state_before_;
     std::string state_errors_;
     consumer::RunResult verdict_;
