@@ -86,8 +86,8 @@ bool is_drained_and_idle(RunState& run) {
     return run.experience.has_looked_for_queues;
 }
 
-// The other workers drain the queues for one whose poll loop has ended. A first suspicion can come early, because a
-// failure is confirmed by a run that allows for backoff.
+// The other workers drain the queues for one whose poll loop has ended. Runs that only repeat a known failure need not
+// allow for backoff.
 void judge_poll_loops(RunState& run) {
     if (!run.queues || run.messages_left > 0 || !has_fault_fired(run)) return;
     const Duration limit = run.patience.allows_backoff ? run.silence_limit() : run.settle_limit() / 3;

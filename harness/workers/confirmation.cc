@@ -150,7 +150,8 @@ Attempt Confirmation::decide(const consumer::Scenario& scenario) {
     if (has_confirmed_failure_) return fast;
     if (!passes_without_faults_) fast = try_without_faults(scenario, std::move(fast));
     if (fast.result.status != Status::failed || !options_.confirms) return fast;
-    if (fast.result.check == gateway::hang_check) {  // it was waited for in real time
+    // These were waited for in real time, and skipped time does not cause them.
+    if (fast.result.check == gateway::hang_check || fast.observed.stopped_polling) {
         has_confirmed_failure_ = true;
         return fast;
     }
@@ -306,8 +307,9 @@ Attempt Confirmation::attempt(consumer::Scenario scenario, const gateway::Patien
 }
 
 Attempt Confirmation::run_fast(const consumer::Scenario& scenario) {
+    const bool allows_backoff = options_.confirms && !has_confirmed_failure_ && !scenario.rules.empty();
     for (int runs = 1;; ++runs) {
-        Attempt made = attempt(scenario, {.linger = linger(linger_step_)});
+        Attempt made = attempt(scenario, {.linger = linger(linger_step_), .allows_backoff = allows_backoff});
         const bool raised = learn_work_limit(scenario, made.observed);
         if (made.result.status != Status::inconclusive || runs == learning_runs_max) return made;
         if (!raised && !(made.observed.sent_after_stop && linger_longer())) return made;
@@ -325,12 +327,6 @@ bool Confirmation::learn_work_limit(const consumer::Scenario& scenario, const ga
 }
 
 Attempt Confirmation::confirm(const consumer::Scenario& scenario, Attempt failure) {
-    // Skipped time does not end a poll loop, but the worker may only be backing off.
-    if (failure.observed.stopped_polling) {
-        announce_("Running it again, in case the worker is only backing off.");
-        failure = attempt(scenario, {.linger = linger(linger_step_), .allows_backoff = true});
-        if (failure.result.status != Status::failed || failure.observed.stopped_polling) return failure;
-    }
     const auto [name, skip] = longest_skip(failure, false);
     const Duration limit = real_wait_max(scenario);
     const Duration margin = limit / 16;

@@ -211,7 +211,8 @@ private:
     bool run_workers() {
         gateway_.set_patience(patience_);
         gateway_.start_workers();
-        const char* running = patience_.allows_backoff ? "confirming a failure in real time" : "workers are running";
+        const char* running =
+            patience_.real_wait > Duration::zero() ? "confirming a failure in real time" : "workers are running";
         for (pool_.advance(); !gateway_.finished() && !pool_.problem(); pool_.advance()) {
             const char* activity = gateway_.anybody_polled() ? running : "waiting for a worker to poll";
             if (!tick(activity, [this] { return gateway_.finished() || pool_.has_exits(); })) return false;

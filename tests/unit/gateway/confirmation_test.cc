@@ -75,7 +75,7 @@ TEST_F(Confirming, a_later_failure_is_confirmed_on_request) {
     pass_without_faults();
     EXPECT_EQ(run(crash).status, Status::failed);
     worker = [](const auto&, const Patience& patience) {
-        return outcome(patience.allows_backoff, Duration::seconds(30));
+        return outcome(patience.real_wait > Duration::zero(), Duration::seconds(30));
     };
     confirmation.confirm_next();
     EXPECT_EQ(run(crash).status, Status::passed);
@@ -117,7 +117,9 @@ TEST_F(Confirming, a_delayed_signal_gets_further_chances) {
 }
 
 TEST_F(Confirming, a_run_in_which_the_fault_does_not_fire_is_no_evidence) {
-    worker = [](const auto&, const Patience& patience) { return patience.allows_backoff ? Attempt{} : outcome(false); };
+    worker = [](const auto&, const Patience& patience) {
+        return patience.real_wait > Duration::zero() ? Attempt{} : outcome(false);
+    };
     pass_without_faults();
     const consumer::RunResult result = run(crash);
     EXPECT_EQ(result.status, Status::inconclusive);
@@ -189,6 +191,20 @@ TEST_F(Confirming, a_long_backoff_is_not_a_dead_poll_loop) {
         return made;
     };
     EXPECT_EQ(run("on delete before: error").status, Status::passed);
+}
+
+TEST_F(Confirming, a_dead_poll_loop_is_waited_for_once) {
+    worker = [](const auto&, const auto&) {
+        Attempt made = outcome(false);
+        made.observed.stopped_polling = true;
+        return made;
+    };
+    pass_without_faults();
+    EXPECT_EQ(run("on delete before: error").status, Status::failed);
+    EXPECT_EQ(run("on delete before: error").status, Status::failed);
+    ASSERT_EQ(runs.size(), 2U);
+    EXPECT_TRUE(runs[0].allows_backoff);
+    EXPECT_FALSE(runs[1].allows_backoff);
 }
 
 TEST_F(Confirming, a_state_may_change_its_order_but_not_its_lines) {

@@ -70,7 +70,20 @@ TEST_F(GatewayRun, expire_defers_heartbeats_until_the_other_worker_has_finished)
     poll(2);
     EXPECT_EQ(held.status, 200U);
     EXPECT_EQ(heartbeat.status, 400U);
+    EXPECT_FALSE(gateway.observations().has_late_input);
     EXPECT_EQ(gateway.result().fired, std::vector{true});
+}
+
+TEST_F(GatewayRun, input_that_another_worker_gets_during_a_pause_is_late_input) {
+    start(2, 2, "on point charged orders/1 delivery=1: expire");
+    poll(1);
+    const Exchange& second = poll(2);
+    const Exchange& held = point(1, "charged");
+    remove(2, second);
+    remove(2, poll(2));
+    poll(2);
+    ASSERT_TRUE(held.done);
+    EXPECT_TRUE(gateway.observations().has_late_input);
 }
 
 TEST_F(GatewayRun, overlap_at_a_point_releases_both_workers_there) {
