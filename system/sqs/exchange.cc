@@ -71,6 +71,8 @@ Exchange::Step Exchange::begin(const http::Request& request) {
 
 Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
     const Error& error = answer ? answer->error : answer.error();
+    // An action would translate the error's code into a refusal, which tells the client that nothing has happened.
+    if (error.code != ErrorCode::ok && error.outcome == Outcome::unknown) return take(fault_of(error));
     Step step = take(error.code == ErrorCode::ok ? action_->answered(*answer) : action_->refused(error));
     const auto* received = answer ? std::get_if<wire::ReceiveResponse>(&answer->body) : nullptr;
     if (auto* response = std::get_if<http::Response>(&step); response != nullptr && received != nullptr) {

@@ -24,7 +24,8 @@ public:
             into.response.error().code = ErrorCode::queue_does_not_exist;
             return true;
         }
-        return error.native != ErrorCode::ok && error.native != ErrorCode::queue_does_not_exist;
+        if (error.native == ErrorCode::queue_does_not_exist) return error.outcome == Outcome::unknown;
+        return error.native != ErrorCode::ok;
     }
 
 protected:

@@ -210,5 +210,16 @@ TEST(Refusals, sdks_repeat_what_may_pass_or_may_have_been_done) {
         says(after(Error(ErrorCode::access_denied).with_outcome(Outcome::unknown)), "500 InternalFailure;Receiver"));
 }
 
+TEST(Refusals, of_a_move_task_that_may_have_started_are_server_errors) {
+    const auto after = [](Outcome outcome) {
+        return Asking("StartMessageMoveTask", R"("SourceArn":"arn:aws:sqs:eu:111122223333:q")")
+            .refuse(Error(ErrorCode::access_denied))
+            .refuse(Error(ErrorCode::queue_does_not_exist).with_outcome(outcome))
+            .outcome();
+    };
+    EXPECT_TRUE(says(after(Outcome::not_applied), "404 ResourceNotFoundException"));
+    EXPECT_TRUE(says(after(Outcome::unknown), "500 InternalFailure"));
+}
+
 }  // namespace
 }  // namespace quern::sqs
