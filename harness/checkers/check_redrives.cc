@@ -162,7 +162,9 @@ private:
     // True if `start` may be the call that began a listed redrive.
     bool may_have_started(const Operation& start, const RedriveInfo& listed, const Operation& list) const {
         const RedriveInfo& requested = start.redrives[0];
-        const bool is_another = start.ok() && listed.id != 0 && requested.id != 0 && requested.id != listed.id;
+        // An SDK's retry may have started another one, in a later queue of this name.
+        const bool has_one_id = start.ok() && (start.sqs.doubtful == 0 || is_within(start));
+        const bool is_another = has_one_id && listed.id != 0 && requested.id != 0 && requested.id != listed.id;
         return !is_another && start.invoked_ns <= list.returned_ns && requested.destination == listed.destination &&
                requested.per_second == listed.per_second;
     }

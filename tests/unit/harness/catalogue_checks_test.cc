@@ -427,6 +427,20 @@ TEST_F(CatalogueChecks, a_redrive_is_listed_as_it_was_started) {
     EXPECT_TRUE(shows({{1, RedriveState::completed, "orders", 5}, redrive(2)}, "Q30: more redrives"));
 }
 
+TEST_F(CatalogueChecks, a_retried_redrive_may_also_reach_a_recreated_queue) {
+    Operation& start = redrives(OpKind::redrive, {{1, RedriveState::running, "orders"}});
+    redrives(OpKind::redrive, {redrive(1)});
+    redrives(OpKind::list_redrives, {redrive(1, RedriveState::completed), {2, RedriveState::running, "orders"}});
+    add(OpKind::delete_queue, "dead");
+    start.returned_ns = add(OpKind::create_queue, "dead").returned_ns + 1;
+    EXPECT_TRUE(reports("Q30: a redrive is listed with"));
+    start.sqs.doubtful = 1;
+    EXPECT_TRUE(is_legal());
+    take_back();
+    take_back();
+    EXPECT_FALSE(is_legal());
+}
+
 TEST_F(CatalogueChecks, a_redrive_only_moves_forward) {
     redrives(OpKind::redrive, {redrive(1)});
     RedriveInfo& first = redrives(OpKind::list_redrives, {{1, RedriveState::running, "", 0, 4, 9}}).redrives[0];
