@@ -38,6 +38,7 @@ void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
     const Instant started = watch_.attempt_started();
     bool ok = result && result->reply->error.code == ErrorCode::ok;
     const bool held_back = ok && context_.env.faults.fire(FaultPoint::cache_stale);
+    const CatalogueVersion known = cache_.version();
     ok = ok && !held_back && take_watch(*result->reply);
     // A refresh that was asked for after the poll left needs another poll.
     std::vector<Waiter> refreshed;
@@ -48,7 +49,8 @@ void CatalogueClient::on_watch_reply(Result<GroupReply> result) {
     // An empty catalogue belongs to a new cluster, whose first command is under way.
     const bool may_rest = refreshing_.empty() && !hurried_ && (ok || held_back) && cache_.version();
     const Duration pause = may_rest ? context_.env.tuning.watch_interval : context_.env.tuning.watch_retry_pause;
-    watch_timer_.start(context_.env.clock.now() + pause, [this] { poll(); });
+    const bool has_next_page = !ok && cache_.version() > known;
+    watch_timer_.start(context_.env.clock.now() + (has_next_page ? Duration::zero() : pause), [this] { poll(); });
     tell(std::move(refreshed), [this](Waiter waiter) {
         std::optional<Done> done = remove(waiter);
         if (done) std::get<RefreshDone> (*done)({});
