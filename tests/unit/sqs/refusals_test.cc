@@ -212,7 +212,7 @@ TEST(Refusals, sdks_repeat_what_may_pass_or_may_have_been_done) {
 
 TEST(Refusals, of_a_move_task_that_may_have_started_are_server_errors) {
     const auto after = [](Outcome outcome) {
-        return Asking("StartMessageMoveTask", R"("SourceArn":"arn:aws:sqs:eu:111122223333:q")")
+        return Asking("StartMessageMoveTask", R"({"SourceArn":"arn:aws:sqs:eu:111122223333:q"})")
             .refuse(Error(ErrorCode::access_denied))
             .refuse(Error(ErrorCode::queue_does_not_exist).with_outcome(outcome))
             .outcome();
