@@ -10,6 +10,7 @@ import uuid
 from urllib.parse import urlsplit
 
 from celery import Celery
+from kombu.asynchronous.aws.connection import AsyncAWSQueryConnection
 
 import database
 
@@ -22,6 +23,8 @@ app.conf.broker_transport_options = {"is_secure": endpoint.scheme == "https", "r
 if BUG != "deletes-first":
     app.conf.task_acks_late = True
     app.conf.task_reject_on_worker_lost = True
+# Otherwise a throttled poll can end kombu's poll loop for good (docs/clients/sdks.md).
+AsyncAWSQueryConnection.STATUS_CODES_SERVER_ERRORS += (403,)
 
 
 @app.task(name="charge")
