@@ -63,10 +63,10 @@ class Contents(Packed):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         root.chmod(0o777)
         run("dpkg-deb", "--extract", self.deb, root / "files")
-        for tool in "bash", "sh", "cp", "chmod", "rm", "python3":
+        for tool in "bash", "sh", "cp", "chmod", "rm", "python3", "sqlite3":
             (root / "files/usr/bin" / tool).symlink_to(f"/usr/bin/{tool}")
         (_, copy, _), (_, console, _), *_ = blocks("docs/clients/testing-tutorial.md")
-        command, shown = console.removeprefix("$ ").split("\n", 1)
+        command, shown = console.removeprefix("$ ").replace("\\\n", "").split("\n", 1)
         script = copy.replace("/usr/", f"{root}/files/usr/") + command + " || echo status $?"
         nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
         printed = run("bash", "-ec", script, cwd=root, env={"PATH": f"{root}/files/usr/bin"}, **nobody)
