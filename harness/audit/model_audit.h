@@ -27,6 +27,7 @@ public:
     // Returns null if the group has applied nothing yet.
     const GroupJudge* judge(GroupId group) const;
     const Journal& journal() const { return effects_.journal; }
+    void record_topics(std::shared_ptr<TopicJournal> journal) { effects_.topics = std::move(journal); }
 
 private:
     struct Group {

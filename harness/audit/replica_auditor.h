@@ -60,6 +60,8 @@ public:
     // Returns the reference model of a data group; null if the group has applied nothing yet.
     const GroupJudge* judge(GroupId group) const { return models_.judge(group); }
     const Journal& journal() const { return models_.journal(); }
+    // Lets the models record what becomes of published messages.
+    void record_topics(std::shared_ptr<TopicJournal> journal) { models_.record_topics(std::move(journal)); }
     // These return how many terms had a leader, and the hash of the latest state.
     uint64_t term_count(GroupId group) const { return cluster_.rules().term_count(group); }
     uint64_t rolling_hash(GroupId group) const { return cluster_.rules().rolling_hash(group); }

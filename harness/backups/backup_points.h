@@ -32,7 +32,7 @@ private:
         std::vector<metadata::UserRecord> users;
         std::map<GroupId, Group> groups;
     };
-    // Of dead letters or of a redrive.
+    // Of dead letters, of a redrive or of a subscription's backlog.
     struct Batch {
         QueueId target;
         MessageSeq through;  // the last message that the target took
@@ -40,6 +40,9 @@ private:
         ClusterTime ended = ClusterTime::never();
     };
     Result<void> compare(const backup::Contents& contents, Point& point, bool fault_free);
+    // Returns the subscriptions that the backup must name as the recipients of a message in this topic.
+    Result<std::vector<queue::SavedRecipient>> recipients_of(const backup::Contents& contents,
+                                                             const ReferenceQueue& topic, queue::MessageId id) const;
     void on_command(const AppliedCommand& applied);
     void on_catalogue(const metadata::Catalogue& catalogue);
     MessageSeq arrived(const backup::Contents& contents, QueueId source, uint64_t batch) const;
@@ -48,7 +51,7 @@ private:
     Callback<void(const AppliedCommand&)> on_command_;
     std::map<ClusterTime, Point> points_;
     std::map<GroupId, std::set<ClusterTime>> ahead_;
-    std::map<std::pair<QueueId, uint64_t>, Batch> batches_;  // by source and number
+    std::map<std::pair<QueueId, uint64_t>, Batch> batches_;  // by source queue or subscription, and number
 };
 
 }  // namespace quern::harness

@@ -14,7 +14,7 @@ struct BackedUpMessage : queue::SavedMessage {
 // Returns the messages of a queue and its partitions in an intact backup, in the order in which they are restored.
 std::vector<BackedUpMessage> messages_in(const backup::Contents& contents, const metadata::QueueRecord& queue);
 
-// Returns the queues of the default account, without their further partitions.
+// Returns the queues of the default account, without their further partitions, and no topics.
 std::vector<const metadata::QueueRecord*> queues_in(const backup::Contents& contents);
 
 // A restore must refuse a damaged store, a wrong secret, and a cluster that differs. Then it is interrupted, and resumed

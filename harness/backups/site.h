@@ -15,6 +15,7 @@ template <typename Body>
 Result<Body> request_to(backup::Calls& calls, const std::string& queue, wire::Operation operation) {
     wire::Request request = backup::request_of(std::move(operation));
     request.queue_name = queue;
+    request.is_topic = metadata::is_topic_name(queue);
     Result<backup::Calls::Answers> responses = calls.ask_all({request});
     if (!responses) return fail(responses.error());
     return backup::body_of<Body>(std::move(responses->front()));

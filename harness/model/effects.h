@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "harness/model/journal.h"
@@ -16,6 +17,7 @@
 namespace quern::harness {
 
 class GroupJudge;
+struct TopicJournal;
 
 struct Effects {
     struct Effect {
@@ -52,10 +54,13 @@ struct Effects {
         std::map<MessageSeq, ReferenceQueue::Message> messages{};
         std::optional<queue::AdmitReply> judged{};
         std::set<MessageSeq> taken{};
+        QueueId topic{};       // if its source is a subscription
+        bool diverts = false;  // to that subscription's dead-letter queue
     };
     std::map<std::pair<QueueId, uint64_t>, Batch> batches;  // by source and number
     std::set<QueueId> dropped;
     Journal journal;
+    std::shared_ptr<TopicJournal> topics;  // null: nothing is recorded
     GroupBounds bounds;
     // Returns when the catalogue created a queue; 0 if nobody knows.
     std::function<ClusterTime(QueueId)> created = [](QueueId) { return ClusterTime{}; };

@@ -57,6 +57,12 @@ public:
         int64_t due_ms = 0;
     } redrive;
     uint64_t last_share = 0;  // the newest redrive of which this partition has taken a share
+    // The messages of a topic that one subscription has yet to get. None is empty.
+    struct Backlog {
+        std::map<MessageSeq, bool> pending;  // true: it goes without an envelope
+        uint64_t batch = 0;                  // the one in flight; 0: none
+    };
+    std::map<SubscriptionId, Backlog> backlogs;
 
     QueueAttributes attributes;
     CatalogueVersion version;

@@ -36,6 +36,7 @@ enum class Concern : uint64_t {
     sqs = 1027,       // identity: the client
     backups = 1028,
     full_disk = 1029,
+    topics = 1030,  // identity: the part of the workload
 };
 
 inline uint64_t draw(uint64_t seed, Concern concern, uint64_t identity, uint64_t ordinal) {

@@ -204,6 +204,8 @@ constexpr PlanSetting plan_settings[] = {
      "The cluster begins at the previous feature level, and an operator raises it during the faults"},
     {"small_disks", &RunPlan::small_disks, on_or_off, Topic::scenarios,
      "The disks are small during the faults; a client fills them and purges its queue"},
+    {"topics", &RunPlan::topics, on_or_off, Topic::scenarios,
+     "More clients publish to topics, change the subscriptions and their queues, and consume"},
 };
 // clang-format on
 

@@ -101,6 +101,7 @@ struct RunPlan {
     int64_t accounts = 0;      // 1: further accounts have generated users and queues, which short-lived clients use
     int64_t rising_level = 0;  // 1: the cluster begins one feature level below the newest
     int64_t small_disks = 0;   // 1: the disks shrink during the faults, and a client fills them
+    int64_t topics = 0;        // 1: further clients publish to topics, change their subscriptions and consume
     // The scenarios of harness/scenarios/scripts.h. -1: some seeds have it.
     int64_t state_trial = -1;
     int64_t poison_messages = -1;

@@ -59,6 +59,7 @@ const std::array<SwitchInfo, switch_count>& switch_table() {
         {"accounts", 30, &RunPlan::accounts},
         {"rising_level", 10, &RunPlan::rising_level},
         {"small_disks", 4, &RunPlan::small_disks, {}, bit_of(Switch::faults)},
+        {"topics", 25, &RunPlan::topics},
     }};
     return table;
 }

@@ -58,6 +58,7 @@ enum class Switch : uint8_t {
     accounts,
     rising_level,
     small_disks,
+    topics,
     count
 };
 constexpr size_t switch_count = static_cast<size_t>(Switch::count);

@@ -57,8 +57,8 @@ void draw_unusual_settings(metadata::QueueRecord& queue, bool may_have_partition
 
 std::vector<std::string_view> differing_fields(const metadata::QueueRecord& a, const metadata::QueueRecord& b) {
     // This names all fields, so that it does not compile with a new one.
-    const auto& [target, sources, listed, statements, document, throughput, encryption, late_deletes, minimum] =
-        *a.policies;
+    const auto& [target, sources, listed, statements, document, throughput, encryption, late_deletes, minimum,
+                 subscriptions, topic_settings] = *a.policies;
     const metadata::QueuePolicies& other = *b.policies;
     std::vector<std::string_view> names = unequal_ones({
         {"region", a.name.has_region() == b.name.has_region()},
@@ -72,6 +72,8 @@ std::vector<std::string_view> differing_fields(const metadata::QueueRecord& a, c
         {"encryption", encryption == other.encryption},
         {"late_deletes", late_deletes == other.late_deletes},
         {"min_partitions", minimum == other.min_partitions},
+        {"subscriptions", subscriptions == other.subscriptions},
+        {"topic_settings", topic_settings == other.topic_settings},
     });
     for (const metadata::AttributeInfo& info : metadata::attribute_table()) {
         if (info.get(a.attributes) != info.get(b.attributes)) names.push_back(info.name);

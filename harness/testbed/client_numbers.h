@@ -14,6 +14,7 @@ constexpr uint32_t first_of_library = 201;
 constexpr uint32_t first_of_hot_queue = 301;
 constexpr uint32_t subscriber = 401;
 constexpr uint32_t first_of_policies = 501;
+constexpr uint32_t first_of_topics = 601;
 constexpr uint32_t newcomers = 997;
 constexpr uint32_t thief = 998;
 constexpr uint32_t victim = 999;

@@ -16,6 +16,11 @@ Uuid founding_of(const metadata::Catalogue& catalogue);
 Result<void> find_founding(Store& store, Manifest& manifest);
 // A backup whose founding cannot be found is unusable, and goes by its cluster ID alone.
 bool are_of_one_cluster(const Manifest& one, const Manifest& other);
+// Sets the manifest's numbers of queues, topics and users.
+void count_records(const metadata::Catalogue& catalogue, Manifest& manifest);
+
+// Returns "queue NAME" or "topic NAME", with the account in front of the name unless it is the default one.
+std::string kind_and_name(const metadata::QueueName& name);
 
 class Contents {
 public:

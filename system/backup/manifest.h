@@ -41,6 +41,7 @@ struct Manifest {
     uint64_t left_out = 0;  // messages that no replica could read
     Uuid founding{};        // see founding_of() in contents.h; 0 in the manifests of releases up to 0.2.0
     NodeSettings settings{};
+    uint64_t topics = 0;  // they are not among `queues`, but their messages are among `messages`, once each
 };
 
 std::string sha256_text(std::string_view bytes);

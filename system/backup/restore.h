@@ -32,8 +32,8 @@ struct Restored {
     std::vector<std::string> queues_maybe_expired;
 };
 
-// Reads the whole backup before it changes anything. After an error that comes later, each queue is missing, paused or
-// complete, and a second call goes on from there.
+// Reads the whole backup before it changes anything. After an error that comes later, each queue and topic is missing,
+// paused or complete, and a second call goes on from there.
 Result<Restored> restore(Calls& calls, const Contents& contents, const RestoreOptions& options);
 
 struct SentAgain {
@@ -49,6 +49,7 @@ struct SendAgainOptions {
 };
 // Sends the messages that `queue` had to the queue `target`, as new ones and in their order. It refuses before the first
 // write if the target cannot take them all, and waits if that changes later. An error says how many were sent.
+// A topic is refused.
 Result<SentAgain> send_again(Calls& calls, const Contents& contents, const metadata::QueueRecord& queue,
                              const std::string& target, const OnProgress& on_progress,
                              const SendAgainOptions& options = {});

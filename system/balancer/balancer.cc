@@ -6,6 +6,7 @@
 
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/local_access.h"
+#include "system/balancer/routers.h"
 #include "system/balancer/routing/leader_table.h"
 #include "system/balancer/session.h"
 #include "system/balancer/tasks/couriers.h"
@@ -44,8 +45,8 @@ public:
           budget_({options_.memory_bytes, options_.connections_max, options_.polls_max}, env.tuning),
           turns_(env, options_.users ? *options_.users : own_users_, env.tuning.frames_after_wait),
           meter_(env.metrics),
-          context_{env,     options_, upstreams_, leaders_, leader_wait_, catalogue_, load_,
-                   budget_, turns_,   meter_,     audit_,   mover_,       couriers_,  tracer_},
+          context_{env,    options_, upstreams_, leaders_, leader_wait_, catalogue_, load_,   budget_,
+                   turns_, meter_,   audit_,     mover_,   couriers_,    tracer_,    routers_},
           catalogue_(context_),
           audit_(env, options_, catalogue_),
           tracer_(env, options_, catalogue_),
@@ -125,6 +126,7 @@ private:
     RecentUsers own_users_;
     UserTurns turns_;
     RequestMeter meter_;
+    Routers routers_;
     Context context_;  // refers to the next five members, which are made after it
     CatalogueClient catalogue_;
     Audit audit_;

@@ -50,6 +50,8 @@ struct Options {
     size_t greetings_max = limits::greetings_max;
     size_t memory_bytes = limits::client_memory_default;  // for all that is held for clients
     size_t polls_max = limits::client_polls_max;
+    std::string signing_cert_url{};  // in the envelopes of topics; empty: topic::default_signing_cert_url
+    bool publish_waits = false;      // a publish is acknowledged once its queues have it, or their couriers give up
 };
 
 struct Stats {

@@ -12,6 +12,7 @@ template <typename Key>
 class WaitLines;
 class Mover;
 class Couriers;
+class Routers;
 class CatalogueClient;
 class Audit;
 class Budget;
@@ -40,6 +41,7 @@ struct Context {
     Mover& mover;
     Couriers& couriers;
     Tracer& tracer;
+    Routers& routers;
 };
 
 }  // namespace quern::balancer

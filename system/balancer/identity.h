@@ -12,6 +12,10 @@
 #include "system/base/cluster_keys.h"
 #include "system/wire/client_release.h"
 
+namespace quern::topic {
+class Router;
+}
+
 namespace quern::balancer {
 
 // What a balancer needs of a queue's record to forward a request.
@@ -26,6 +30,7 @@ struct QueueTarget {
     std::shared_ptr<const metadata::Parts> parts{};  // null: it has none
     bool foreign = false;                            // it is of another account than the user
     metadata::LateDeletes late_deletes = metadata::LateDeletes::as_cluster;
+    std::shared_ptr<const topic::Router> router{};  // null unless it is a topic
 };
 
 class Identity {

@@ -1,5 +1,6 @@
 #include "system/balancer/permit.h"
 
+#include "system/balancer/routers.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
 #include "system/metadata/listable.h"
@@ -17,6 +18,13 @@ bool depends_on_clock(const metadata::QueuePolicies& policies) {
     return std::ranges::any_of(policies.statements, [](const metadata::Statement& statement) {
         return std::ranges::count(statement.conditions, metadata::KeySource::clock, metadata::source_of) > 0;
     });
+}
+
+// Returns "queue NAME" or "topic NAME".
+std::string kind_and_name(std::string_view name) {
+    const size_t start = name.rfind(':') + 1;
+    if (!metadata::is_topic_name(name.substr(start))) return "queue " + printable(name);
+    return "topic " + printable(std::string(name).erase(start, 1));
 }
 
 // The values are left out, since the user may not be allowed to read the policy.
@@ -78,7 +86,8 @@ Permit::Decision Permit::step() {
     if (ask_.listing || ask_.about_asker) {
         // A list refuses each name that it leaves out.
         if (ask_.listing && !confirmed_) return refresh_first();
-        if (ask_.listing && !metadata::next_listable(*user_, "", ask_.action)) return denied();
+        const std::string kind(ask_.is_topic ? 1 : 0, metadata::topic_mark);
+        if (ask_.listing && !metadata::next_listable(*user_, kind, ask_.action)) return denied();
         Granted granted = grant_on({});
         granted.lister = user_;
         return granted;
@@ -121,7 +130,7 @@ Permit::Decision Permit::judge_queue() {
     const bool cached_user = user_ == identity_.user();
     if (ask_.queue && cached_user && !ask_.want_record && ask_.further.empty()) {
         const QueueTarget* target = identity_.recall(ask_.queue, ask_.action);
-        if (target != nullptr) return grant_on(*target);
+        if (target != nullptr && target->attributes.topic == ask_.is_topic) return grant_on(*target);
     }
     if (!ask_.queue && !may_by_name()) return denied();
     const metadata::QueueRecord* record = nullptr;
@@ -154,6 +163,7 @@ Permit::Decision Permit::judge_queue() {
 }
 
 Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool cached_user) {
+    if (record.is_topic() != ask_.is_topic && !ask_.any_account) return absent();
     const bool may_be_stale = !fetched_ && !followed_ && !PLANTED(refusal_from_cache);
     bool allowed =
         ask_.any_account ? may(ask_.action, "") : metadata::access_to(*user_, ask_.action, record, facts()).allowed;
@@ -174,9 +184,12 @@ Permit::Decision Permit::judge_record(const metadata::QueueRecord& record, bool 
     if (record.parts.version) target.parts = std::make_shared<const metadata::Parts>(record.parts);
     target.foreign = !mine(record);
     target.late_deletes = record.policies->late_deletes;
+    if (record.is_topic()) target.router = context_.routers.of(record, context_);
     if (cached_user && !fetched_ && !depends_on_clock(*record.policies)) identity_.remember(target, ask_.action);
     Granted granted = grant_on(target);
-    if (ask_.want_record) granted.record = std::make_shared<const metadata::QueueRecord>(record);
+    if (!ask_.want_record) return granted;
+    granted.record = std::make_shared<const metadata::QueueRecord>(record);
+    granted.lister = user_;
     return granted;
 }
 
@@ -195,7 +208,7 @@ Permit::Decision Permit::denied(Action action, std::string_view queue, std::stri
     if (cause.empty()) cause = "the user's grants do not allow it";
     return fail(ErrorCode::access_denied,
                 "user " + user_->name + " may not " + std::string(metadata::action_name(action)) +
-                    (queue.empty() ? "" : " on queue " + printable(queue)) + ": " + std::string(cause));
+                    (queue.empty() ? "" : " on " + kind_and_name(queue)) + ": " + std::string(cause));
 }
 
 // The policy is named only to a user whose grants suffice, so the cause does not show others that the queue exists.
@@ -214,10 +227,11 @@ Permit::Decision Permit::absent() {
     if (!may(ask_.action, ask_.name) && !may(Action::list_queues, "") && !may(Action::administer, "")) {
         return denied();
     }
-    return fail(ErrorCode::queue_does_not_exist, ask_.name.empty()
-                                                     ? "no queue has the id " + std::to_string(ask_.queue.value)
-                                                     : "there is no queue " + printable(ask_.name) +
-                                                           (ask_.queue ? " with this id; it was deleted" : ""));
+    return fail(
+        ErrorCode::queue_does_not_exist,
+        ask_.name.empty()
+            ? (ask_.is_topic ? "no topic has the id " : "no queue has the id ") + std::to_string(ask_.queue.value)
+            : "there is no " + kind_and_name(ask_.name) + (ask_.queue ? " with this id; it was deleted" : ""));
 }
 
 // A grant holds in every region.

@@ -23,7 +23,7 @@ struct Granted {
     CatalogueVersion authorised_at;
     QueueTarget queue;                                    // for actions on an existing queue
     std::shared_ptr<const metadata::QueueRecord> record;  // if it was asked for
-    std::shared_ptr<const metadata::UserRecord> lister;   // for Ask::listing and Ask::about_asker
+    std::shared_ptr<const metadata::UserRecord> lister;   // for Ask::listing, about_asker and want_record
 };
 
 class Permit {
@@ -42,6 +42,7 @@ public:
         Instant deadline;
         // What else the user must be allowed, each on a queue of his account; no name: on this one.
         std::vector<Further> further{};
+        bool is_topic = false;  // a record of the other kind counts as absent, except with `any_account`
     };
     using Done = Callback<void(Result<Granted>)>;
 

@@ -21,6 +21,8 @@ using LogIndex = Strong<struct LogIndexTag>;
 // creating one of the same name gives a new QueueId, so an id that is known is never the wrong queue.
 using QueueId = Strong<struct QueueIdTag>;
 using UserId = Strong<struct UserIdTag>;
+// A subscription of a topic: the catalogue version at which it was created, so it never equals a QueueId.
+using SubscriptionId = Strong<struct SubscriptionIdTag>;
 
 // Grows by one with every change of the catalogue (the metadata group's state machine).
 using CatalogueVersion = Strong<struct CatalogueVersionTag>;

@@ -64,6 +64,16 @@ constexpr size_t dead_letter_hops_max = 16;  // that are followed to see that th
 // Redrives that a queue remembers; the oldest is forgotten.
 constexpr size_t redrives_max = 10;
 
+// Topics; more is invalid_name, invalid_attribute or over_limit.
+constexpr size_t topic_name_bytes_max = 256;
+constexpr size_t subscriptions_max = 200;  // of one topic, closing ones included
+constexpr size_t topic_record_bytes_max = 256 * 1024;
+constexpr size_t filter_bytes_max = 8 * 1024;
+// The defaults of a new topic. A publish beyond them gets message_too_large or queue_full.
+constexpr uint64_t published_bytes_default_max = 256 * 1024;
+constexpr uint64_t topic_messages_default_max = 100'000;
+constexpr uint64_t topic_bytes_default_max = 1024 * 1024 * 1024;
+
 // Frames. Longer is frame_too_large and the connection is closed before anything is allocated.
 constexpr size_t frame_bytes_max_before_auth = 8 * 1024;
 constexpr size_t frame_bytes_max_client = 8 * 1024 * 1024;

@@ -32,12 +32,13 @@ struct QueueAttributes {
     int64_t receive_wait_ms = 0;
     uint64_t leased_messages_max = limits::leased_messages_default_max;
     uint64_t partitions = 1;  // how many parts it may have; a data group always gets 1
+    bool topic = false;       // like `fifo`, it follows from the name and is set only for the data group
     bool operator==(const QueueAttributes&) const = default;
 
-    // True if one of the attributes from `fifo` to `receives_max` is not at its default. Older formats lack these.
+    // True if one of the attributes from `fifo` to `receives_max`, or `topic`, is not at its default. Older formats lack these.
     bool has_rules() const {
         return fifo || content_deduplication != 0 || group_deduplication != 0 || priority_levels != 1 || paused != 0 ||
-               receives_max != 0;
+               receives_max != 0 || topic;
     }
 };
 

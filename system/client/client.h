@@ -83,10 +83,12 @@ public:
     void list_queues(wire::ListQueuesRequest page, Done<wire::ListQueuesResponse> done);
 
     void send(const std::string& queue, OutgoingMessage message, Done<queue::MessageId> done);
-    // Sends several messages. Each is accepted or refused by itself; the results are in the messages' order.
+    // Sends several messages. Each is accepted or refused by itself; the results are in the messages' order. With the
+    // name of a topic (topics.h), this and send() publish.
     struct BatchSent {
         QueueId queue;
         std::vector<queue::SendResult> results;
+        std::string slowest_queue{};  // see wire::SendResponse
     };
     void send_batch(const std::string& queue, std::vector<OutgoingMessage> messages, Done<BatchSent> done,
                     CallOptions options = {});

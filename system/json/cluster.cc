@@ -77,6 +77,7 @@ Json of_problem(const metadata::Problem& problem) {
     Json object{{"code", problem.code}, {"text", problem.text}, {"urgent", problem.urgent}};
     if (problem.node) object["node"] = problem.node.value;
     if (!problem.queue.name.empty()) object.update({{"queue", problem.queue.name}, {"account", problem.queue.account}});
+    if (!problem.topic.name.empty()) object.update({{"topic", problem.topic.name}, {"account", problem.topic.account}});
     return object;
 }
 

@@ -1,8 +1,11 @@
 #include "system/metadata/authorise.h"
 
+#include <fmt/format.h>
+
 #include <array>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/metadata/topics.h"
 
 namespace quern::metadata {
 
@@ -75,7 +78,7 @@ Action action_from(std::string_view name) {
 
 bool covers(const Grant& grant, std::string_view queue_name) {
     const std::optional<std::string_view> one = only_queue(grant);
-    return one ? queue_name == *one : queue_name.starts_with(grant.queue_prefix);
+    return one ? queue_name == *one : without_topic_mark(queue_name).starts_with(grant.queue_prefix);
 }
 
 bool allowed(const UserRecord& user, Action action, std::string_view queue_name) {
@@ -98,6 +101,30 @@ QueueAccess access_to(const UserRecord& user, Action action, const QueueRecord& 
 
 bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue) {
     return decide_access(user, action, queue, nullptr).allowed;
+}
+
+bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts) {
+    const std::string arn = topic_arn(topic, subscription.region);
+    const DeliveryFacts facts{arn, without_region(topic.account), without_region(target.name.account),
+                              topic_region(target.name, subscription.region)};
+    const auto names_sns = [](const std::string& principal) { return principal == "*" || principal == sns_principal; };
+    bool allow = facts.topic_account == facts.queue_account &&
+                 (diverts ? subscription.may_send_dead_letters : subscription.may_send);
+    for (const Statement& statement : target.policies->statements) {
+        if ((statement.actions & action_bit(Action::send)) == 0) continue;
+        const bool denies = statement.effect == Effect::deny;
+        const auto holds = [&](const Condition& condition) { return evaluate(condition, facts).value_or(denies); };
+        if (std::ranges::none_of(statement.principals, names_sns) || !std::ranges::all_of(statement.conditions, holds))
+            continue;
+        if (denies) return false;
+        allow = true;
+    }
+    return allow;
+}
+
+std::string topic_arn(const QueueName& topic, std::string_view region) {
+    return fmt::format("arn:aws:sns:{}:{}:{}", topic_region(topic, region), without_region(topic.account),
+                       without_topic_mark(topic.name));
 }
 
 }  // namespace quern::metadata

@@ -15,7 +15,8 @@ inline std::optional<std::string_view> only_queue(const Grant& grant) {
     if (!grant.queue_prefix.ends_with('$')) return std::nullopt;
     return std::string_view(grant.queue_prefix).substr(0, grant.queue_prefix.size() - 1);
 }
-// True if the grant applies to the queue of that name. The empty name stands for actions on no queue.
+// True if the grant applies to the queue or topic of that name. The empty name stands for actions on no queue. A prefix
+// covers both kinds; "NAME$" covers only the queue, and "~NAME$" only the topic.
 bool covers(const Grant& grant, std::string_view queue_name);
 
 // True if the user may do this. `queue_name` is the canonical name the request will be executed on; empty for actions
@@ -43,5 +44,13 @@ QueueAccess access_to(const UserRecord& user, Action action, const QueueRecord& 
 // The same for what the cluster does for a user by itself: dead letters and redrives. There is no request, so a
 // statement counts only if all its conditions are about the user or the queue. Administrators are exempt.
 bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue);
+
+// True if the topic may deliver to `target`, which is the subscription's queue or, if it `diverts`, its dead-letter queue.
+// The target's policy judges the service sns.amazonaws.com, and a statement that denies wins. Without one that allows,
+// all must be in one account, and whoever named the target must have held `send` on it then.
+bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts);
+
+// Returns "arn:aws:sns:REGION:ACCOUNT:NAME".
+std::string topic_arn(const QueueName& topic, std::string_view region);
 
 }  // namespace quern::metadata

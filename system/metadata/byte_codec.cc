@@ -46,6 +46,25 @@ std::vector<Buffer> ByteWriter::finish() && {
     return {chunks_.begin(), chunks_.end()};
 }
 
+void write_text_map(ByteWriter& writer, const std::map<std::string, std::string>& map) {
+    writer.u64(map.size());
+    for (const auto& [key, value] : map) {
+        writer.text(key);
+        writer.text(value);
+    }
+}
+
+std::map<std::string, std::string> read_text_map(RecordReader& reader, size_t count_max, size_t key_bytes_max,
+                                                 size_t value_bytes_max) {
+    std::map<std::string, std::string> map;
+    for (uint64_t left = reader.count(count_max); left > 0 && reader.ok(); --left) {
+        std::string key = reader.short_text(key_bytes_max);
+        if (key.empty() || (!map.empty() && key <= map.rbegin()->first)) reader.reject();
+        map.emplace(std::move(key), reader.short_text(value_bytes_max));
+    }
+    return map;
+}
+
 uint8_t RecordReader::below(uint8_t bound) {
     const uint8_t value = u8();
     if (value < bound) return value;

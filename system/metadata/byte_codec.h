@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ constexpr uint16_t extended_catalogue_format_version = 9;
 // This one is written once a queue has had the totals of a removed partition, or a restore has begun in send order.
 // Both need evidence_level.
 constexpr uint16_t totals_catalogue_format_version = 10;
+// This one is written once the cluster has had a topic, a grant for one topic, or a policy that names the SNS service.
+constexpr uint16_t topics_catalogue_format_version = 11;
 // A cluster at a lower level writes the one that all of its nodes can read.
 constexpr uint16_t mobile_catalogue_format_version = 6;
 constexpr uint16_t elastic_catalogue_format_version = 5;
@@ -72,7 +75,12 @@ public:
     void set_version(uint16_t version) { version_ = version; }
 
 private:
-    uint16_t version_ = totals_catalogue_format_version;
+    uint16_t version_ = topics_catalogue_format_version;
 };
+
+// Writes a count, and then each key and value as a text. The reader rejects keys that are empty or out of order.
+void write_text_map(ByteWriter& writer, const std::map<std::string, std::string>& map);
+std::map<std::string, std::string> read_text_map(RecordReader& reader, size_t count_max, size_t key_bytes_max,
+                                                 size_t value_bytes_max);
 
 }  // namespace quern::metadata

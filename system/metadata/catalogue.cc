@@ -45,15 +45,24 @@ std::vector<const QueueRecord*> Catalogue::list_sources(const QueueName& dead_le
 std::vector<const QueueRecord*> Catalogue::list_queues(const std::string& account, const std::string& prefix,
                                                        const std::string& after, size_t count_max) const {
     std::vector<const QueueRecord*> found;
+    const bool topics = is_topic_name(prefix);
     if (account == all_accounts) {
         auto next = impl_->names.upper_bound(resolve_queue_name(after, {}));
-        while (next != impl_->names.end() && found.size() < count_max) found.push_back(*next++);
+        while (next != impl_->names.end() && found.size() < count_max) {
+            if ((*next)->is_topic() == topics) {
+                found.push_back(*next++);
+                continue;
+            }
+            // An account's topics follow its queues.
+            const std::string& its = (*next)->name.account;
+            next = impl_->names.lower_bound(topics ? QueueName{its, {topic_mark}} : QueueName{its + '\0', {}});
+        }
         return found;
     }
     auto position = impl_->names.lower_bound(QueueName{account, std::max(prefix, after)});
     for (; position != impl_->names.end() && found.size() < count_max; ++position) {
         const QueueName& name = (*position)->name;
-        if (name.account != account || !name.name.starts_with(prefix)) break;
+        if (name.account != account || !name.name.starts_with(prefix) || is_topic_name(name.name) != topics) break;
         if (name.name > after) found.push_back(*position);
     }
     return found;
@@ -70,6 +79,10 @@ std::vector<QueueId> Catalogue::moving_queues() const { return {impl_->with_copy
 
 std::vector<QueueId> Catalogue::queues_with_parts() const {
     return {impl_->with_parts.begin(), impl_->with_parts.end()};
+}
+
+std::vector<QueueId> Catalogue::topics_with_closing() const {
+    return {impl_->with_closing.begin(), impl_->with_closing.end()};
 }
 
 std::vector<const QueueRecord*> Catalogue::queues_after(QueueId after, size_t count_max) const {
@@ -117,7 +130,9 @@ std::vector<const UserRecord*> Catalogue::list_users(const std::string& after, s
     return found;
 }
 
-size_t Catalogue::queue_count() const { return impl_->names.size(); }
+size_t Catalogue::queue_count() const { return impl_->names.size() - impl_->active_topics; }
+
+size_t Catalogue::topic_count() const { return impl_->active_topics; }
 
 size_t Catalogue::user_count() const { return impl_->users.size(); }
 

@@ -62,18 +62,20 @@ public:
 
     const QueueRecord* find_queue(const QueueName& name) const;  // active ones only
     const QueueRecord* find_queue(QueueId id) const;             // also deleting ones
-    // Returns active queues of the account with the prefix and name > after, in name order.
+    // Returns active queues of the account with the prefix and name > after, in name order. If the prefix begins with
+    // topic_mark, it returns topics instead.
     std::vector<const QueueRecord*> list_queues(const std::string& account, const std::string& prefix,
                                                 const std::string& after, size_t count_max) const;
     // Likewise, for those that have this dead-letter queue.
     std::vector<const QueueRecord*> list_sources(const QueueName& dead_letter_queue, const std::string& prefix,
                                                  const std::string& after, size_t count_max) const;
-    std::vector<QueueId> deleting_queues() const;    // sorted
-    std::vector<QueueId> moving_queues() const;      // those with a move under way, or a copy left; sorted
-    std::vector<QueueId> queues_with_parts() const;  // the active ones that have or must have several; sorted
-    // Returns the active queues, and the deleting ones, with an id above `after`, by id.
+    std::vector<QueueId> deleting_queues() const;      // sorted
+    std::vector<QueueId> moving_queues() const;        // those with a move under way, or a copy left; sorted
+    std::vector<QueueId> queues_with_parts() const;    // the active ones that have or must have several; sorted
+    std::vector<QueueId> topics_with_closing() const;  // the active ones with closing subscriptions; sorted
+    // Returns the active queues and topics, and the deleting ones, with an id above `after`, by id.
     std::vector<const QueueRecord*> queues_after(QueueId after, size_t count_max) const;
-    size_t queue_count(GroupId group) const;  // of active ones
+    size_t queue_count(GroupId group) const;  // of active ones, with topics
     bool is_named_by_a_queue(GroupId group) const;
     const UserRecord* find_user(const std::string& name) const;
     const UserRecord* find_user(UserId id) const;
@@ -81,7 +83,8 @@ public:
     // Returns users of all accounts with name > after, in name order.
     std::vector<const UserRecord*> list_users(const std::string& after, size_t count_max) const;
     size_t user_count() const;
-    size_t queue_count() const;  // of active ones
+    size_t queue_count() const;  // of active ones, without topics
+    size_t topic_count() const;  // of active ones
     const ClusterRecord& settings() const;
     // Returns a version since which no node, group or setting has changed.
     CatalogueVersion placement_version() const;

@@ -253,6 +253,26 @@ struct RestoreQueue {
     // False: the queue is paused and has one part, so that its messages can be put in. If it exists, it stays as it is.
     bool opens = false;
 };
+// Changes one subscription of a topic; the reply is the topic's record. Needs evidence_level.
+struct ChangeSubscription {
+    enum class Step : uint8_t {
+        // Finds it by `queue`. If it is open and the fields of `mask` agree, nothing changes; if they differ, the error
+        // is already_exists. A closing one is opened again, with the same id and a new serial.
+        subscribe = 0,
+        set,          // finds it by `serial`, or if that is 0 by `queue`, and takes the fields of `mask`; not_found
+                      // unless it is open
+        unsubscribe,  // finds it likewise; does nothing unless it is open
+        remove,       // only the cluster does this; does nothing unless `id` and `closed_at` still agree
+    };
+    // The bits of `mask`.
+    static constexpr uint32_t raw_bit = 1, filter_bit = 2, filter_scope_bit = 4, dead_letter_queue_bit = 8;
+
+    Step step = Step::subscribe;
+    Subscription subscription{};
+    uint32_t mask = 0;
+    QueueName name{};  // of the topic
+    QueueId topic{};   // see DeleteQueue
+};
 // Lets time pass (session expiry).
 struct Tick {};
 
@@ -263,7 +283,7 @@ struct Command {
                  AddAccessKey, RemoveAccessKey, AddGrant, RemoveGrant, UpdateNode, Tick, SetUserShare, ResealAccessKey,
                  SetQueueOwner, Join, SetNodeState, SetTarget, SettleGroup, ForgetReplica, SetCluster, MoveQueue,
                  DecideMove, ForgetCopy, CreateGroup, EndGroup, AddPart, ClosePart, EndPart, ChangeUpkeep, RestoreUser,
-                 RestoreQueue>
+                 RestoreQueue, ChangeSubscription>
         operation;
     // The version at which the principal's permission was judged. Below policy_version() the command is
     // refused with stale_catalogue, so that a revoked key changes nothing once its revocation is applied.

@@ -5,6 +5,7 @@
 #include "system/base/address_range.h"
 #include "system/base/telemetry/log.h"
 #include "system/metadata/condition_values.h"
+#include "system/metadata/topics.h"
 
 namespace quern::metadata {
 
@@ -138,6 +139,17 @@ const ConditionKey* key_named(std::string_view name) {
     const ConditionKey* found = std::ranges::find_if(
         condition_keys, [name](const ConditionKey& key) { return equals_ignoring_case(key.name, name); });
     return found == std::end(condition_keys) ? nullptr : found;
+}
+
+// Returns an empty text if a delivery does not have the key.
+std::string_view value_in_delivery(std::string_view key, const DeliveryFacts& delivery) {
+    if (key == "aws:SourceArn") return delivery.topic_arn;
+    if (key == "aws:SourceAccount" || key == "aws:SourceOwner") return delivery.topic_account;
+    if (key == "aws:ResourceAccount") return delivery.queue_account;
+    if (key == "aws:RequestedRegion") return delivery.region;
+    if (key == "aws:PrincipalServiceName" || key == "aws:PrincipalServiceNamesList") return sns_principal;
+    if (key == "aws:SecureTransport" || key == "aws:PrincipalIsAWSService") return "true";
+    return key == "aws:ViaAWSService" ? "false" : "";
 }
 
 bool can_compare(Operand operand, const ConditionKey& key) {
@@ -291,6 +303,21 @@ std::optional<bool> evaluate(const Condition& condition, const UserRecord& user,
     const bool matched = std::ranges::any_of(condition.values, [&](const std::string& value) {
         return value_matches(test->base, actual, without_variables(value, &context).value_or(""));
     });
+    return matched != test->base.negated;
+}
+
+std::optional<bool> evaluate(const Condition& condition, const DeliveryFacts& delivery) {
+    const std::optional<ConditionOperator> test = operator_named(condition.test);
+    const ConditionKey* key = key_named(condition.key);
+    if (!test || key == nullptr || find_flaw(condition) || key->source == KeySource::clock) return std::nullopt;
+    const std::string_view actual = value_in_delivery(key->name, delivery);
+    if (actual.empty()) return holds_for_absent_key(*test, condition.values);
+    bool matched = false;
+    for (const std::string& value : condition.values) {
+        const bool is_account = equals_ignoring_case(value, "${aws:ResourceAccount}");
+        if (!is_account && value.find("${") != std::string::npos) return std::nullopt;
+        matched |= value_matches(test->base, actual, is_account ? std::string(delivery.queue_account) : value);
+    }
     return matched != test->base.negated;
 }
 

@@ -43,6 +43,16 @@ std::optional<ConditionFlaw> find_flaw(const Condition& condition);
 std::optional<bool> evaluate(const Condition& condition, const UserRecord& user, const QueueRecord& queue,
                              const RequestFacts& request);
 
+// What is known about a topic's delivery to a queue.
+struct DeliveryFacts {
+    std::string_view topic_arn;
+    std::string_view topic_account;
+    std::string_view queue_account;
+    std::string_view region;
+};
+// The same for a delivery, which the SNS service makes over a secure transport. It has no user, address or time.
+std::optional<bool> evaluate(const Condition& condition, const DeliveryFacts& delivery);
+
 // What the value of a condition's key depends on.
 enum class KeySource : uint8_t {
     unknown,
@@ -50,7 +60,7 @@ enum class KeySource : uint8_t {
     connection,  // it stays the same as long as that lasts
     region,
     clock,
-    service,  // only requests of AWS services have the key, so it is always absent here
+    service,  // only requests of AWS services have the key, so it is absent from those of users
 };
 KeySource source_of(const Condition& condition);
 // True if only the request of an AWS service can meet the condition.

@@ -27,7 +27,12 @@ std::string just_before(std::string first) {
     return first;
 }
 
-std::string_view first_name(const Grant& grant) { return only_queue(grant).value_or(grant.queue_prefix); }
+// Returns the first name of that kind that the grant covers; an empty text if the grant is for the other kind.
+std::string first_name(const Grant& grant, bool topics) {
+    const std::optional<std::string_view> one = only_queue(grant);
+    if (one) return std::string(is_topic_name(*one) == topics ? *one : "");
+    return topics ? topic_mark + grant.queue_prefix : grant.queue_prefix;
+}
 
 bool grants(const Grant& grant, Effect effect, Action also = Action::list_queues) {
     return grant.effect == effect && (grant.actions & (action_bit(Action::list_queues) | action_bit(also))) != 0;
@@ -42,25 +47,27 @@ bool is_listable(const UserRecord& user, const std::string& name, Action also) {
 }
 
 std::optional<std::string> next_listable(const UserRecord& user, const std::string& after, Action also) {
+    const bool topics = is_topic_name(after);
     std::string first = after + '\0';
     // Each turn but the last passes a grant for good.
     for (size_t turn = 0; turn <= 2 * user.grants.size(); ++turn) {
         const Grant* denial = nullptr;
-        const Grant* next = nullptr;
+        std::string next;
         bool allowed_here = false;
         for (const Grant& grant : user.grants) {
             if (grants(grant, Effect::deny) && covers(grant, first)) denial = &grant;
             if (!grants(grant, Effect::allow, also)) continue;
             allowed_here = allowed_here || covers(grant, first);
-            if (first_name(grant) > first && (next == nullptr || first_name(grant) < first_name(*next))) next = &grant;
+            std::string its = first_name(grant, topics);
+            if (its > first && (next.empty() || its < next)) next = std::move(its);
         }
         if (denial != nullptr) {
             if (denial->queue_prefix.empty()) return std::nullopt;
-            first = only_queue(*denial) ? first + '\0' : behind(denial->queue_prefix);
+            first = only_queue(*denial) ? first + '\0' : behind(first_name(*denial, topics));
         } else if (allowed_here) {
             return just_before(std::move(first));
-        } else if (next != nullptr) {
-            first = first_name(*next);
+        } else if (!next.empty()) {
+            first = std::move(next);
         } else {
             return std::nullopt;
         }

@@ -12,7 +12,8 @@ namespace quern::metadata {
 bool is_listable(const UserRecord& user, const std::string& name, Action also);
 
 // Returns a name from which the listing may go on instead of `after`. It skips the names that a denial hides, and none
-// that the user may see. Returns nothing if the user may see no name behind `after`.
+// that the user may see. Returns nothing if the user may see no name behind `after`. It goes through the
+// names of topics if `after` has their mark, and otherwise through those of queues.
 std::optional<std::string> next_listable(const UserRecord& user, const std::string& after,
                                          Action also = Action::list_queues);
 

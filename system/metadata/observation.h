@@ -85,6 +85,23 @@ struct QueueReport {
     int64_t expired = 0;       // without a receive, in the last hour
 };
 
+// A topic that needs attention. Topics are never among the reports of queues, so earlier versions do not see them.
+struct TopicReport {
+    QueueName name{};      // with topic_mark
+    int64_t messages = 0;  // that some subscription has yet to get
+    int64_t percent_full = 0;
+    int64_t refused = 0;   // publishes in the last five minutes; 0 once none was refused for a while
+    int64_t shortage = 0;  // a Shortage
+    int64_t paused = 0;    // 1: its deliveries are paused
+    int64_t stuck = 0;     // subscriptions whose oldest message has waited too long
+    // The rest is about the subscription with the oldest message.
+    QueueName queue{};  // empty while the node does not know it
+    int64_t backlog = 0;
+    int64_t oldest_ms = 0;
+    int64_t obstacle = 0;    // an ErrorCode
+    int64_t may_divert = 0;  // 1: it has a dead-letter queue
+};
+
 struct Event {
     ClusterTime time{};
     std::string kind{};  // stable, for programs: "queue_created"
@@ -143,6 +160,7 @@ struct HealthReport {
     int64_t disk_stuck_ms = 0;              // for so long a write has been pending, if its disk counts as stuck
     int64_t time_lead_ms = 0;               // of cluster time over the time of day
     int64_t clock_jump_ms = 0;              // of a majority of clocks, in the last hour
+    std::vector<TopicReport> topics{};
 };
 
 // The worst comes first. problems.h says what each means.
@@ -162,6 +180,8 @@ enum class ProblemCode : uint8_t {
     versions_mixed,
     backup_old,
     sends_refused,
+    topic_filling,
+    subscription_stuck,
     messages_expired,
     messages_stuck,
     dead_letters,
@@ -175,6 +195,7 @@ struct Problem {
     NodeId node{};        // that it is about, if any
     QueueName queue{};    // likewise
     bool urgent = false;  // its kind is, or clients are being refused because of it
+    QueueName topic{};    // that it is about, without topic_mark; `queue` is then empty
 };
 
 struct Observation {
@@ -183,7 +204,7 @@ struct Observation {
     int64_t problems_left_out = 0;
     int64_t dead_letters = 0;           // in all queues that are watched
     Nodes needed{};                     // if one of these stops, so does a group
-    std::vector<HealthReport> nodes{};  // without series, queues and events, which are added up below
+    std::vector<HealthReport> nodes{};  // without topics; their series, queues and events are added up below
     std::vector<QueueReport> queues{};
     Series series{};
     std::vector<Event> events{};  // oldest first

@@ -34,6 +34,8 @@ constexpr ProblemKind kinds[] = {
     {backup_old, "backup_old", "No backup has completed for twice the planned interval", "0s", false,
      R"(max by (job) (quern_problem{code="backup_old"}) > 0)"},
     {sends_refused, "sends_refused", "A queue is full, and refuses sends", "1m"},
+    {topic_filling, "topic_filling", "A topic is near its backlog limit, or refuses publishes", "1m"},
+    {subscription_stuck, "subscription_stuck", "Messages of a topic cannot reach a subscribed queue", "5m"},
     {messages_expired, "messages_expired", "Messages reached the end of their retention without being received", "0s"},
     {messages_stuck, "messages_stuck", "Dead letters or redriven messages cannot reach their queue", "5m"},
     {dead_letters, "dead_letters", "A queue holds dead letters, and some came in the last hour", "5m", false,

@@ -25,6 +25,10 @@ public:
         const ProblemKind& kind = problem_kinds()[static_cast<size_t>(code)];
         found_[code].push_back({std::string(kind.name), std::move(text), node, std::move(queue), kind.urgent});
     }
+    void add_of_topic(ProblemCode code, std::string text, const QueueName& topic) {
+        add(code, std::move(text));
+        found_.at(code).back().topic = {topic.account, std::string(without_topic_mark(topic.name))};
+    }
     // Marks the problem of this code that was added last as one that makes requests fail.
     void refuses_clients(ProblemCode code) { found_.at(code).back().urgent = true; }
     std::vector<Problem> worst_first() {
@@ -320,9 +324,34 @@ void find_of_queue(const QueueReport& queue, Shortage shortage, Findings& findin
     }
 }
 
+// Two nodes may both report a topic while its leader changes. Those with the oldest messages come first.
+void find_of_topics(const Survey& survey, Findings& findings) {
+    std::set<QueueName> seen;
+    std::vector<const TopicReport*> topics;
+    for (const HealthReport& report : survey.reports) {
+        for (const TopicReport& topic : report.topics) {
+            if (seen.insert(topic.name).second) topics.push_back(&topic);
+        }
+    }
+    std::ranges::stable_sort(topics, std::greater{}, &TopicReport::oldest_ms);
+    for (const TopicReport* topic : topics) {
+        if (const auto text = topic_shortage_text(*topic)) {
+            findings.add_of_topic(ProblemCode::sends_refused, *text, topic->name);
+            findings.refuses_clients(ProblemCode::sends_refused);
+        }
+        if (const auto text = topic_filling_text(*topic))
+            findings.add_of_topic(ProblemCode::topic_filling, *text, topic->name);
+        if (const auto text = subscription_stuck_text(*topic))
+            findings.add_of_topic(ProblemCode::subscription_stuck, *text, topic->name);
+    }
+}
+
 }  // namespace
 
-std::string shown_name(const QueueName& name) { return name.account == default_account ? name.name : name.in_full(); }
+std::string shown_name(const QueueName& name) {
+    const std::string own(without_topic_mark(name.name));
+    return name.account == default_account ? own : name.account + ':' + own;
+}
 
 std::vector<Problem> find_problems(const Survey& survey) {
     Findings findings;
@@ -339,6 +368,7 @@ std::vector<Problem> find_problems(const Survey& survey) {
                      fmt::format("The restore of backup {} is not complete; queues are closed.", cut));
     for (const QueueReport& queue : merged_queues(survey.reports))
         find_of_queue(queue, shortage_of(queue, survey), findings);
+    find_of_topics(survey, findings);
     return findings.worst_first();
 }
 
@@ -382,7 +412,8 @@ std::string health_sentence(const Survey& survey, const std::vector<Problem>& pr
     for (const Problem& problem : problems) {
         if (problem.urgent && !is_of_kind(problem, ProblemCode::disk_full)) return problem.text;
     }
-    if (!problems.empty() && problems.front().queue.name.empty()) return problems.front().text;
+    if (!problems.empty() && problems.front().queue.name.empty() && problems.front().topic.name.empty())
+        return problems.front().text;
     if (survey.groups.empty()) return "The cluster has not been created yet.";
     const Nodes needed = needed_nodes(survey);
     if (!needed.empty()) {

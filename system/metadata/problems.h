@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 
+#include "system/base/error.h"
 #include "system/metadata/health.h"
 
 namespace quern::metadata {
@@ -24,7 +25,7 @@ std::string alert_rules();
 
 // Returns the queues of all reports, with the parts of each added up, those that wait longest first.
 std::vector<QueueReport> merged_queues(const std::vector<HealthReport>& reports);
-// Returns the name with its account, unless that is the default one.
+// Returns the name with its account, unless that is the default one, and without topic_mark.
 std::string shown_name(const QueueName& name);
 // Returns all problems, the worst first.
 std::vector<Problem> find_problems(const Survey& survey);
@@ -41,6 +42,15 @@ std::string_view shortage_text(Shortage shortage);
 // Says which requests are refused and why, or else returns the text of the worst problem. A queue that has reached its
 // own limits or is not served leaves the cluster healthy.
 std::string health_sentence(const Survey& survey, const std::vector<Problem>& problems);
+
+// A topic is reported from this share of its backlog limit on.
+constexpr int64_t topic_filling_percent = 80;
+// Says what keeps a subscription's messages from their queue, such as "the queue is full". Empty for ErrorCode::ok.
+std::string delivery_obstacle_text(ErrorCode obstacle, bool has_dead_letter_queue);
+// These return the text of a problem of the topic, or nothing if it has no such problem.
+std::optional<std::string> topic_shortage_text(const TopicReport& topic);
+std::optional<std::string> topic_filling_text(const TopicReport& topic);
+std::optional<std::string> subscription_stuck_text(const TopicReport& topic);
 
 // Returns for how long the queue's messages may wait unserved: ten minutes, or what its tag `alert-after` says, such as
 // "90s", "30m", "2h", "1d" or "never".

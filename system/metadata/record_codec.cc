@@ -3,6 +3,8 @@
 #include "system/base/attribute_bytes.h"
 #include "system/base/limits.h"
 #include "system/metadata/conditions.h"
+#include "system/metadata/topic_codec.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -24,6 +26,9 @@ constexpr uint8_t extensions_flag = 16;
 constexpr uint8_t minimum_flag = 32;
 // Likewise for a queue that has the totals of removed partitions.
 constexpr uint8_t totals_flag = 64;
+// Likewise for a topic.
+constexpr uint8_t topic_flag = 128;
+constexpr size_t marked_name_bytes_max = 1 + limits::topic_name_bytes_max;
 constexpr size_t part_suffix_bytes_max = 21;  // "/ID"
 
 void write_uuid(ByteWriter& writer, const Uuid& uuid) {
@@ -179,7 +184,14 @@ size_t policies_bytes(const QueuePolicies& policies) {
             for (const std::string& value : condition.values) bytes += text_fixed_bytes + value.size();
         }
     }
-    return bytes + policies.encryption.kms_key.size();
+    return bytes + topic_fields_bytes(policies) + policies.encryption.kms_key.size();
+}
+
+uint8_t read_queue_state(RecordReader& reader) {
+    if (reader.version() >= topics_catalogue_format_version) return reader.u8();
+    if (reader.version() == totals_catalogue_format_version) return reader.below(2 * totals_flag);
+    if (reader.version() == extended_catalogue_format_version) return reader.below(2 * minimum_flag);
+    return reader.below(reader.version() >= 7 ? 2 * rules_flag : reader.version() == 6 ? rules_flag : moved_flag);
 }
 
 void write_error(ByteWriter& writer, const Error& error) {
@@ -209,25 +221,23 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
     writer.text(record.name.name);
     writer.u32(record.group.value);
     write_basic_attributes(writer, record.attributes);
-    writer.u64(record.tags.size());
-    for (const auto& [key, value] : record.tags) {
-        writer.text(key);
-        writer.text(value);
-    }
+    write_text_map(writer, record.tags);
     writer.u64(record.version.value);
     writer.i64(record.created.ms);
     writer.i64(record.modified.ms);
     const bool moved = record.home || record.move;
     const bool rules = record.attributes.has_rules() || record.policies;
     const bool extended = record.policies->has_extensions();
-    writer.u8(static_cast<uint8_t>(
-        static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) | (moved ? moved_flag : 0) |
-        (record.parts.version ? parts_flag : 0) | (rules ? rules_flag : 0) |
-        (record.policies->min_partitions != 1 ? minimum_flag : 0) | (record.removed_totals ? totals_flag : 0)));
+    writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(record.state) | (extended ? extensions_flag : 0) |
+                                   (moved ? moved_flag : 0) | (record.parts.version ? parts_flag : 0) |
+                                   (rules ? rules_flag : 0) |
+                                   (record.policies->min_partitions != 1 ? minimum_flag : 0) |
+                                   (record.removed_totals ? totals_flag : 0) | (record.is_topic() ? topic_flag : 0)));
     writer.u64(record.owner.value);
     if (record.parts.version) write_parts(writer, record);
     if (rules) write_rules(writer, record.attributes, *record.policies);
     if (extended) write_extensions(writer, *record.policies);
+    if (record.is_topic()) write_topic_fields(writer, *record.policies);
     if (record.removed_totals) write_totals(writer, *record.removed_totals);
     if (!moved) return;
     writer.u64(record.home.value);
@@ -238,33 +248,26 @@ void write_record(ByteWriter& writer, const QueueRecord& record) {
 QueueRecord read_queue(RecordReader& reader) {
     QueueRecord record;
     record.id = QueueId(reader.u64());
-    record.name.account = reader.short_text(limits::region_bytes_max + 1 + 12);
-    record.name.name = reader.short_text(limits::queue_name_bytes_max + part_suffix_bytes_max);
+    record.name.account = reader.short_text(account_bytes_max);
+    record.name.name = reader.short_text(marked_name_bytes_max);
+    if (!record.is_topic() && record.name.name.size() > limits::queue_name_bytes_max + part_suffix_bytes_max)
+        reader.reject();
     record.group = GroupId(reader.u32());
     record.attributes = read_basic_attributes(reader);
     if (record.attributes.overflow > Overflow::drop_oldest) reader.reject();
-    const uint64_t tags = reader.count(limits::tags_max);
-    std::string previous;
-    for (uint64_t i = 0; i < tags && reader.ok(); ++i) {
-        std::string key = reader.short_text(limits::tag_key_bytes_max);
-        if (key <= previous) reader.reject();
-        previous = key;
-        record.tags.emplace(std::move(key), reader.short_text(limits::tag_value_bytes_max));
-    }
+    record.tags = read_text_map(reader, limits::tags_max, limits::tag_key_bytes_max, limits::tag_value_bytes_max);
     record.version = CatalogueVersion(reader.u64());
     record.created = ClusterTime{reader.i64()};
     record.modified = ClusterTime{reader.i64()};
-    const uint8_t state = reader.below(reader.version() >= totals_catalogue_format_version     ? 2 * totals_flag
-                                       : reader.version() == extended_catalogue_format_version ? 2 * minimum_flag
-                                       : reader.version() >= 7                                 ? 2 * rules_flag
-                                       : reader.version() == 6                                 ? rules_flag
-                                                                                               : moved_flag);
+    const uint8_t state = read_queue_state(reader);
+    if (((state & topic_flag) != 0) != record.is_topic()) reader.reject();
     record.state = static_cast<QueueStateKind>(state & (moved_flag - 1));
     if (reader.version() >= 3) record.owner = UserId(reader.u64());
     if ((state & parts_flag) != 0) read_parts(reader, record);
     if ((state & rules_flag) != 0) read_rules(reader, record);
     const bool has_minimum = (state & minimum_flag) != 0;
     if ((state & extensions_flag) != 0) read_extensions(reader, record, has_minimum);
+    if (record.is_topic()) read_topic_fields(reader, record);
     if (has_minimum != (record.policies->min_partitions != 1)) reader.reject();
     if (((state & rules_flag) != 0) != (record.attributes.has_rules() || record.policies)) reader.reject();
     if ((state & totals_flag) != 0) record.removed_totals = read_totals(reader);
@@ -312,7 +315,8 @@ UserRecord read_user(RecordReader& reader) {
         Grant grant;
         grant.effect = static_cast<Effect>(reader.below(2));
         grant.actions = reader.u32();
-        grant.queue_prefix = reader.short_text(limits::queue_name_bytes_max + 1);
+        grant.queue_prefix = reader.short_text(marked_name_bytes_max + 1);
+        if (!needs_topics(grant) && grant.queue_prefix.size() > limits::queue_name_bytes_max + 1) reader.reject();
         record.grants.push_back(std::move(grant));
     }
     record.version = CatalogueVersion(reader.u64());

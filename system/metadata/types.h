@@ -38,6 +38,14 @@ struct QueueName {
 // Administrators list the queues of all accounts and regions under this one. Names are then given in full.
 constexpr std::string_view all_accounts = "*";
 
+// A topic is a queue record whose name begins with this character. No queue's name has it, so a topic and a queue may
+// share what users know as their name. It sorts behind all characters of queue names.
+constexpr char topic_mark = '~';
+constexpr bool is_topic_name(std::string_view name) { return name.starts_with(topic_mark); }
+constexpr std::string_view without_topic_mark(std::string_view name) {
+    return name.substr(is_topic_name(name) ? 1 : 0);
+}
+
 enum class QueueStateKind : uint8_t {
     active = 0,
     deleting = 1,  // nobody finds it by its name; the group has yet to confirm DropQueue
@@ -129,6 +137,32 @@ struct Encryption {
 // What a delete does whose receipt is from an earlier receive of the message than the last.
 enum class LateDeletes : uint8_t { as_cluster = 0, ignore, accept };
 
+enum class FilterScope : uint8_t { attributes = 0, body };
+
+// Says that a queue gets the messages of a topic.
+struct Subscription {
+    SubscriptionId id{};  // names its backlog, and stays when a closing subscription is opened again
+    // The version of the latest subscribe that was no repetition. Users know the subscription by this, in its ARN.
+    CatalogueVersion serial{};
+    // If not 0, the version of the unsubscribe. It then matches nothing, and is removed once its backlog is empty.
+    CatalogueVersion closed_at{};
+    QueueName queue{};     // looked up for each batch; it need not exist
+    bool raw = true;       // false: each message is wrapped in the JSON envelope of SNS
+    std::string filter{};  // an SNS filter policy; empty: every message matches
+    FilterScope filter_scope = FilterScope::attributes;
+    std::string dead_letter_queue{};  // in the topic's account and region; empty: none
+
+    // The balancer sets these three from the permissions of whoever named that queue.
+    std::string subscriber{};  // "ACCOUNT/USER"
+    bool may_send = false;
+    bool may_send_dead_letters = false;
+
+    std::string region{};       // in the topic's ARN, since a cluster may have no region of its own
+    std::string endpoint{};     // the queue's ARN as an SNS client gave it; it is only kept
+    std::string service_url{};  // at which that client reached the cluster, for the envelope's UnsubscribeURL
+    bool operator==(const Subscription&) const = default;
+};
+
 // What a queue's record says of other queues and accounts. Its group needs none of it.
 struct QueuePolicies {
     std::string dead_letter_queue{};  // of the same account; it is looked up by this name for each batch
@@ -140,6 +174,9 @@ struct QueuePolicies {
     Encryption encryption{};
     LateDeletes late_deletes = LateDeletes::as_cluster;  // of a standard queue; needs lossless_level
     uint8_t min_partitions = 1;  // the planner keeps so many open, whatever the load; above 1 needs lossless_level
+    // These two are for topics, and need evidence_level.
+    std::vector<Subscription> subscriptions{};            // by id; only ChangeSubscription changes them
+    std::map<std::string, std::string> topic_settings{};  // SNS attributes that are only kept, such as DisplayName
     bool operator==(const QueuePolicies&) const = default;
 
     // True if it has something that formats below lossless_level lack.
@@ -173,6 +210,11 @@ struct QueueRecord {
     Seldom<PartTotals> removed_totals{};  // the sum over its removed partitions, from evidence_level on
     bool operator==(const QueueRecord&) const = default;
 
+    bool is_topic() const { return is_topic_name(name.name); }
+    const Subscription* find_subscription(SubscriptionId wanted) const {
+        const auto found = std::ranges::find(policies->subscriptions, wanted, &Subscription::id);
+        return found == policies->subscriptions.end() ? nullptr : &*found;
+    }
     // True for all parts but the first. Their names are "QUEUE/ID", which nobody can ask for.
     bool is_further_part() const { return !parts.all.empty() && parts.all.front().id != id; }
     bool has_part(QueueId part) const { return part == id || parts.find(part) != nullptr; }
@@ -185,6 +227,12 @@ struct QueueRecord {
         QueueAttributes own = attributes;
         own.partitions = 1;
         own.fifo = is_fifo_name(name.name);
+        own.topic = is_topic();
+        // A topic's messages never expire, and the balancer checks their size without Quern's own bytes.
+        if (own.topic) {
+            own.retention_ms = int64_t{1} << 50;
+            own.message_bytes_max = limits::message_bytes_max;
+        }
         if (policies && policies->dead_letter_queue == whole_name()) own.receives_max = 0;
         if (const size_t count = parts.all.size(); count > 1) {
             const auto place =

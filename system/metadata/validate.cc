@@ -67,6 +67,21 @@ Result<void> validate_queue_name(std::string_view name) {
     return {};
 }
 
+Result<void> validate_topic_name(std::string_view name) {
+    if (!is_topic_name(name)) return fail(ErrorCode::invalid_name, "the request is about a topic, but names a queue");
+    name = without_topic_mark(name);
+    if (name.empty() || name.size() > limits::topic_name_bytes_max) {
+        return too_long(ErrorCode::invalid_name, "a topic name", limits::topic_name_bytes_max, name.size());
+    }
+    std::string_view stem = name;
+    if (stem.ends_with(".fifo")) stem.remove_suffix(5);
+    if (stem.empty() || !consists_of(stem, is_queue_name_character)) {
+        return fail(ErrorCode::invalid_name,
+                    "topic name \"" + printable(name, 80) + "\" has a character that is not allowed");
+    }
+    return {};
+}
+
 Result<void> validate_user_name(std::string_view name) {
     if (name.empty() || name.size() > limits::user_name_bytes_max) {
         return too_long(ErrorCode::invalid_name, "a user name", limits::user_name_bytes_max, name.size());
@@ -119,6 +134,10 @@ Result<void> validate_grant(const Grant& grant) {
     const std::string_view names = only_queue(grant).value_or(grant.queue_prefix);
     if (names.empty() && !grant.queue_prefix.empty()) {
         return fail(ErrorCode::invalid_argument, "a grant for one queue must name the queue before the '$'");
+    }
+    if (only_queue(grant) && is_topic_name(names)) {
+        const Result<void> valid = validate_topic_name(names);
+        return valid ? valid : fail(ErrorCode::invalid_argument, valid.error().detail);
     }
     if (names.size() > limits::queue_name_bytes_max) {
         return fail(Error(ErrorCode::invalid_argument, "the queue prefix of a grant is too long",

@@ -12,6 +12,7 @@
 namespace quern::metadata {
 
 Result<void> validate_queue_name(std::string_view name);
+Result<void> validate_topic_name(std::string_view name);  // with its topic_mark
 Result<void> validate_user_name(std::string_view name);
 Result<void> validate_account(std::string_view account);
 Result<void> validate_region(std::string_view region);
@@ -68,6 +69,8 @@ constexpr uint32_t kms_key_bit = 1u << 29;
 constexpr uint32_t key_reuse_bit = 1u << 30;
 constexpr uint32_t late_deletes_bit = 1u << 23;
 constexpr uint32_t min_partitions_bit = 1u << 22;
+// Sets the given topic_settings, removes those given as empty, and keeps the others. Needs evidence_level.
+constexpr uint32_t topic_settings_bit = 1u << 21;
 // These need lossless_level.
 constexpr uint32_t lossless_mask =
     managed_encryption_bit | kms_key_bit | key_reuse_bit | late_deletes_bit | min_partitions_bit;
@@ -89,6 +92,14 @@ Result<void> validate_kind(std::string_view name, const QueueAttributes& attribu
 // A request names a queue of another account as "ACCOUNT:NAME", and one of another region as "REGION:ACCOUNT:NAME".
 // Returns the parts of such a name, or else the name within the asker's account.
 QueueName resolve_queue_name(std::string_view name, std::string_view own_account);
+
+// Returns the attributes of a topic for which none are given. Of a topic's attributes only these count: message_bytes_max,
+// queue_messages_max and queue_bytes_max (its backlog), the two of deduplication, and paused (receives: its deliveries).
+constexpr QueueAttributes default_topic_attributes() {
+    return {.message_bytes_max = limits::published_bytes_default_max,
+            .queue_messages_max = limits::topic_messages_default_max,
+            .queue_bytes_max = limits::topic_bytes_default_max};
+}
 
 // Checks all that can be said of a new queue without the catalogue.
 Result<void> validate_creation(const CreateQueue& command);

@@ -1,5 +1,6 @@
 #include "system/base/limits.h"
 #include "system/metadata/conditions.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -12,8 +13,9 @@ Failure too_many(const char* what, size_t limit, size_t actual) {
 
 bool is_principal(std::string_view principal) {
     const size_t slash = principal.find('/');
-    return principal == "*" || (validate_account(principal.substr(0, slash)) &&
-                                (slash == std::string_view::npos || validate_user_name(principal.substr(slash + 1))));
+    return principal == "*" || principal == sns_principal ||
+           (validate_account(principal.substr(0, slash)) &&
+            (slash == std::string_view::npos || validate_user_name(principal.substr(slash + 1))));
 }
 
 Result<void> validate_statements(const std::vector<Statement>& statements) {
@@ -57,6 +59,10 @@ QueuePolicies merge_policies(QueuePolicies base, const QueuePolicies& changes, u
     if ((mask & key_reuse_bit) != 0) base.encryption.key_reuse_seconds = changes.encryption.key_reuse_seconds;
     if ((mask & late_deletes_bit) != 0) base.late_deletes = changes.late_deletes;
     if ((mask & min_partitions_bit) != 0) base.min_partitions = changes.min_partitions;
+    if ((mask & topic_settings_bit) != 0) {
+        for (const auto& [key, value] : changes.topic_settings) base.topic_settings[key] = value;
+        std::erase_if(base.topic_settings, [](const auto& setting) { return setting.second.empty(); });
+    }
     return base;
 }
 
@@ -84,6 +90,7 @@ Result<void> validate_policies(const QueuePolicies& policies) {
     if (policies.min_partitions > limits::parts_max) {
         return too_many("min_partitions is too high", limits::parts_max, policies.min_partitions);
     }
+    if (Result<void> valid = validate_topic_settings(policies.topic_settings); !valid) return valid;
     return validate_statements(policies.statements);
 }
 
@@ -96,6 +103,7 @@ Error disks_not_encrypted() {
 }
 
 Result<void> validate_kind(std::string_view name, const QueueAttributes& attributes, const QueuePolicies& policies) {
+    if (Result<void> valid = validate_topic_fields(name, attributes, policies); !valid) return valid;
     const bool fifo = is_fifo_name(name);
     const char* wrong = nullptr;
     if (attributes.fifo) {
@@ -128,7 +136,7 @@ QueueName resolve_queue_name(std::string_view name, std::string_view own_account
 
 Result<void> validate_creation(const CreateQueue& command) {
     if (auto valid = validate_account_in_region(command.name.account); !valid) return valid;
-    if (auto valid = validate_queue_name(command.name.name); !valid) return valid;
+    if (auto valid = validate_record_name(command.name.name); !valid) return valid;
     if (auto valid = validate_attributes(command.attributes); !valid) return valid;
     if (auto valid = validate_policies(*command.policies); !valid) return valid;
     if (auto valid = validate_kind(command.name.name, command.attributes, *command.policies); !valid) return valid;

@@ -62,6 +62,8 @@ struct Config {
     Duration http_idle_time = Duration::seconds(75);  // after which an unused HTTP connection is closed
     std::vector<AddressRange> trusted_proxies;        // who may say for which client a request is
     bool emulator = false;                            // a single node for tests; it accepts any SQS credentials
+    bool sqs_enforces_policies = true;                // false, in an emulator: their text is only recorded
+    std::string sns_signing_cert_url;                 // see balancer::Options::signing_cert_url
     // The settings that change responses, by their keys. A backup records them, and a restore compares them. Any user
     // may read them.
     std::map<std::string, std::string> compared_settings;
@@ -90,6 +92,7 @@ struct Config {
     UserId admin_id;  // all further ids count up from it (metadata/founding_ids.h); 0: from 1
     std::string admin_key_id = "admin";
     std::string admin_secret;
+    std::string admin_account = metadata::default_account;
     Duration election_timeout = Duration::milliseconds(1000);
     Duration heartbeat_interval = Duration::milliseconds(100);
     Duration ping_interval = Duration::milliseconds(1000);

@@ -137,6 +137,24 @@ groups:
         annotations:
           summary: A queue is full, and refuses sends
           description: '`quern cluster status` names it. The runbook is sends_refused in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernTopicFilling
+        expr: 'quern_problem{code="topic_filling"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+          problem: topic_filling
+        annotations:
+          summary: A topic is near its backlog limit, or refuses publishes
+          description: '`quern cluster status` names it. The runbook is topic_filling in /usr/share/doc/quern/docs/runbooks.md.'
+      - alert: QuernSubscriptionStuck
+        expr: 'quern_problem{code="subscription_stuck"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+          problem: subscription_stuck
+        annotations:
+          summary: Messages of a topic cannot reach a subscribed queue
+          description: '`quern cluster status` names it. The runbook is subscription_stuck in /usr/share/doc/quern/docs/runbooks.md.'
       - alert: QuernMessagesExpired
         expr: 'quern_problem{code="messages_expired"} > 0'
         for: 0s

@@ -36,6 +36,7 @@ inline int64_t delay_of(const SendEntry& entry, const Attributes& attributes) {
 struct Send {
     std::vector<SendEntry> entries;  // each is accepted or refused by itself, in order
     bool may_expire_unseen = false;  // a delay that outlasts the retention is accepted, as in SQS
+    std::string routes{};            // of a publish: the recipients of each entry (routes.h)
 };
 struct Receive {
     uint32_t messages_max = 1;
@@ -104,6 +105,9 @@ struct BeginTransfer {
     QueueId target;
     uint64_t redrive = 0;
     QueueId source{};  // a redrive without a destination takes only dead letters of this queue
+    // In a topic, the batch comes from this subscription's backlog.
+    SubscriptionId subscription{};
+    MessageSeq diverts_through{};  // if not 0, the target is the dead-letter queue, and gets no later message
 };
 // Takes the batch in, as far as there is room. Each batch is judged once; a repetition gets the first reply.
 struct AdmitTransfer {
@@ -113,6 +117,8 @@ struct AdmitTransfer {
     std::string source_name{};          // empty unless these are dead letters
     std::vector<MessageSeq> numbers{};  // that the entries have in the source, ascending
     std::vector<SendEntry> entries{};
+    // A topic delivers them, so the queue's delay and drop_oldest apply. `source` is then the subscription's id.
+    bool like_sends = false;
 };
 // Removes the messages of the batch up to `through`, and keeps the others. With batch 0 it only notes the obstacle.
 struct EndTransfer {
@@ -121,6 +127,13 @@ struct EndTransfer {
     ErrorCode obstacle = ErrorCode::ok;
     uint64_t redrive = 0;  // whose obstacle it is; 0: the dead letters'
     bool fails = false;    // the redrive ends because of it
+    SubscriptionId subscription{};
+};
+// Removes some messages up to `through` from a subscription's backlog, oldest first, but none of its batch in flight.
+// The PurgeReply says how many; it has to be repeated until that is 0.
+struct DiscardBacklog {
+    SubscriptionId subscription{};
+    MessageSeq through{};
 };
 
 // Narrows a redrive to some dead letters.
@@ -188,7 +201,7 @@ struct Command {
     Token token;
     LargeVariant<Send, Receive, Delete, ChangeVisibility, Purge, EnsureQueue, DropQueue, Tick, SealQueue, AdoptQueue,
                  DropCopy, BeginTransfer, AdmitTransfer, EndTransfer, StartRedrive, CancelRedrive, HoldCut,
-                 RestoreMessages, RestartRetention, TakeShare, NoteShare>
+                 RestoreMessages, RestartRetention, TakeShare, NoteShare, DiscardBacklog>
         operation;
 };
 

@@ -18,6 +18,8 @@ struct AddAsked {
             hash.add(static_cast<uint64_t>(entry.delay_ms));
             if (entry.label_bytes != 0) hash.add(uint64_t{entry.label_bytes});
         }
+        // The routes are left out, since a retry may meet other subscriptions.
+        if (PLANTED(recipients_in_fingerprint)) hash.add(as_bytes(send.routes));
     }
     void operator()(const Receive& receive) const {
         hash.add(uint64_t{receive.messages_max});

@@ -42,6 +42,14 @@ bool found_nothing(const Reply& reply) {
     return received != nullptr && received->deliveries.empty();
 }
 
+// Nobody receives from a topic, and nothing is moved into one.
+bool applies_to_topics(const Command& command) {
+    const auto& operation = command.operation;
+    return std::holds_alternative<Send>(operation) || std::holds_alternative<BeginTransfer>(operation) ||
+           std::holds_alternative<EndTransfer>(operation) || std::holds_alternative<DiscardBacklog>(operation) ||
+           std::holds_alternative<RestoreMessages>(operation);
+}
+
 }  // namespace
 
 bool GroupState::Impl::is_remembered(const Reply& reply) { return !is_routing(reply) && !found_nothing(reply); }
@@ -106,17 +114,19 @@ Reply GroupState::Impl::apply_to_queue(const Command& command, const uint8_t* pa
     hash.add(command.queue.value);
     hash.add(command.operation.index());
     const QueueData* data = &queue->data();
-    const Counters before = data->counters;
+    const Counters before = data->counted();
     const uint64_t dead_before = data->dead_letters_taken();
     Reply reply = execute(*queue, command, ctx);
     data = &queue->data();
-    if (!data->move) totals.change(before, data->counters, std::holds_alternative<EndTransfer>(command.operation));
+    if (!data->move) totals.change(before, data->counted(), std::holds_alternative<EndTransfer>(command.operation));
     totals.events.dead += data->dead_letters_taken() - dead_before;
     changed(*queue);
     return reply;
 }
 
 Reply GroupState::Impl::execute(QueueState& queue, const Command& command, ApplyContext& ctx) {
+    if (queue.data().attributes.topic && !applies_to_topics(command))
+        return {Error(ErrorCode::invalid_argument, "that is a topic, not a queue")};
     if (const auto* send = std::get_if<Send>(&command.operation)) return queue.send(ctx, *send);
     if (const auto* receive = std::get_if<Receive>(&command.operation)) {
         return queue.receive(ctx, *receive);
@@ -134,6 +144,8 @@ Reply GroupState::Impl::execute(QueueState& queue, const Command& command, Apply
     if (const auto* take = std::get_if<TakeShare>(&command.operation)) return queue.take_share(ctx, *take);
     if (const auto* note = std::get_if<NoteShare>(&command.operation)) return queue.note_share(ctx, *note);
     if (const auto* restore = std::get_if<RestoreMessages>(&command.operation)) return queue.restore(ctx, *restore);
+    if (const auto* discard = std::get_if<DiscardBacklog>(&command.operation))
+        return queue.discard_backlog(ctx, *discard);
     QUERN_ASSERT(std::holds_alternative<Purge>(command.operation));
     return queue.purge(ctx);
 }
@@ -152,7 +164,7 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
         return {Done{}};  // the record that opens it will be newer than this one
     }
     if (queue != nullptr && (queue->data().move || operation.home > queue->data().home)) {
-        if (queue->data().move) totals.add(queue->data().counters);
+        if (queue->data().move) totals.add(queue->data().counted());
         queue->set_place(std::max(operation.home, queue->data().home), {});
         hash.add(operation.home.value);
         changed(*queue);
@@ -160,7 +172,8 @@ Reply GroupState::Impl::ensure(const Command& command, const EnsureQueue& operat
     if (queue != nullptr && queue->data().version >= version) return {Done{}};
     if (!command.queue) return {Error(ErrorCode::invalid_argument, "queue 0")};
     if (Result<void> good = check_attributes(operation.attributes); !good) return {good.error()};
-    if (queue != nullptr && queue->data().attributes.fifo != operation.attributes.fifo) {
+    if (queue != nullptr && (queue->data().attributes.fifo != operation.attributes.fifo ||
+                             queue->data().attributes.topic != operation.attributes.topic)) {
         return {Error(ErrorCode::invalid_attribute, "a queue stays of the kind as which it began")};
     }
     if (queue == nullptr) {
@@ -202,13 +215,14 @@ Reply GroupState::Impl::drop(const Command& command) {
 void GroupState::Impl::remove(QueueState& queue) {
     const QueueId id = queue.id();
     ApplyContext ctx = context(nullptr);
-    if (!queue.data().move) totals.remove(queue.data().counters);
+    if (!queue.data().move) totals.remove(queue.data().counted());
     queue.retire(ctx);
     count(queue, {});
     std::erase(ready, id);
     chores.note(id, nullptr);
     dropped.push_back(id);
     last_found_ = nullptr;
+    topics.erase(id);
     queues.erase(id);
 }
 

@@ -20,7 +20,7 @@ GroupState::Impl::Impl(GroupImage image, const GroupBounds& bounds)
                                       std::forward_as_tuple(q.id, std::move(q.data), bounds));
         it->second.due_turn = q.due_turn;
         it->second.excess_turn = q.excess_turn;
-        if (!it->second.data().move) totals.add(it->second.data().counters);
+        if (!it->second.data().move) totals.add(it->second.data().counted());
         changed(it->second);
     }
     for (RetiredTable& table : image.retired) retired.retire(std::move(table));
@@ -79,7 +79,9 @@ void GroupState::Impl::count(QueueState& queue, const Usage& now) {
 
 void GroupState::Impl::changed(QueueState& queue) {
     count(queue, queue.usage());
-    if (queue.data().extras) chores.note(queue.id(), queue.data().move ? nullptr : &*queue.data().extras);
+    if (queue.data().attributes.topic) topics.insert(queue.id());
+    if (const QueueData& data = queue.data(); data.extras)
+        chores.note(queue.id(), data.move ? nullptr : &*data.extras, data.has_deliveries());
     due_schedule_.note(queue.id(), queue.due_place, deadline<true>(queue));
     excess_schedule_.note(queue.id(), queue.excess_place, deadline<false>(queue));
     due_schedule_.limit_stale(queues.size(), finder<true>());
@@ -156,6 +158,10 @@ ClusterTime GroupState::Impl::next_deadline() {
 }
 
 const char* violated_in_extras(const QueueData& data) {
+    if (data.attributes.topic) {
+        if (!data.extras) return data.table.size() > 0 ? "a topic without backlogs" : nullptr;
+        if (const char* wrong = data.extras->backlogs.violated(data.table, data.extras->batches)) return wrong;
+    }
     if (data.extras) return data.extras->violated(data.table);
     return data.attributes.fifo && data.table.size() > 0 ? "a FIFO queue without lanes" : nullptr;
 }
@@ -223,7 +229,7 @@ void GroupState::Impl::check_invariants() {
         QUERN_ASSERT(queue.excess_place.at <= deadline<false>(queue));
         if (queue.announced) ++announced;
         held += queue.usage().messages;
-        if (!data.move) open.add(data.counters);
+        if (!data.move) open.add(data.counted());
         if (queue.usage() != Usage()) used[queue.data().owner] += queue.usage();
     }
     QUERN_ASSERT(held == live);

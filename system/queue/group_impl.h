@@ -42,6 +42,7 @@ public:
     CatalogueVersion floor;
     CatalogueVersion copies_dropped;  // the latest decision for which it dropped a copy
     std::map<QueueId, QueueState> queues;
+    std::set<QueueId> topics;  // among them
     SessionTable sessions;
     SdkCalls sdk_calls;
     RetiredMessages retired;

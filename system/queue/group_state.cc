@@ -94,23 +94,37 @@ bool GroupState::remembers(QueueId queue, const IdHash& attempt) const {
 
 Transfers GroupState::transfers(QueueId queue) const {
     const QueueData& data = impl_->find_open(queue)->data();
+    if (data.attributes.topic) return topic_transfers(data);
     return data.extras ? data.extras->transfers() : Transfers{};
 }
 
-TransferWork GroupState::transfer_work(QueueId queue) const {
-    return queue::transfer_work(impl_->find_open(queue)->data(), time());
+TransferWork GroupState::transfer_work(QueueId queue, SubscriptionId subscription) const {
+    const QueueData& data = impl_->find_open(queue)->data();
+    return subscription ? delivery_work(data, subscription) : queue::transfer_work(data, time());
+}
+
+std::vector<SubscriptionId> GroupState::backlogs_to_deliver(QueueId topic) const {
+    std::vector<SubscriptionId> subscriptions;
+    const QueueState* state = impl_->find_open(topic);
+    if (state == nullptr || !state->data().has_deliveries()) return subscriptions;
+    const auto& all = state->data().extras->backlogs.all();
+    subscriptions.reserve(all.size());
+    for (const auto* one = all.first(); one != nullptr; one = all.after(one->key)) subscriptions.push_back(one->key);
+    return subscriptions;
 }
 
 std::vector<Finding> GroupState::explain(QueueId queue, MessageSeq seq, ClusterTime now) const {
     return queue::explain(impl_->find_open(queue)->data(), seq, std::max(now, time()));
 }
 
-std::vector<Delivery> GroupState::batch(QueueId queue) const {
+std::vector<Delivery> GroupState::batch(QueueId queue, SubscriptionId subscription) const {
     std::vector<Delivery> messages;
     const QueueState* state = impl_->find_open(queue);
-    if (state == nullptr || !state->data().extras || !state->data().extras->batch) return messages;
+    if (state == nullptr || !state->data().extras) return messages;
     const QueueData& data = state->data();
-    for (const MessageSeq seq : data.extras->batch->messages)
+    const Backlog* backlog = data.backlog_of(subscription);
+    if (backlog == nullptr && !data.extras->batch) return messages;
+    for (const MessageSeq seq : backlog != nullptr ? backlog->batch_messages() : data.extras->batch->messages)
         messages.push_back(data.delivery_of(seq, *data.table.find(seq)));
     return messages;
 }
@@ -154,9 +168,9 @@ std::optional<SendReply> GroupState::refusal(QueueId queue, const Send& command,
     return state == nullptr ? std::nullopt : state->refusal(command, std::max(now, time()));
 }
 
-ErrorCode GroupState::obstacle(QueueId queue, uint64_t bytes) const {
+ErrorCode GroupState::obstacle(QueueId queue, uint64_t bytes, bool may_drop) const {
     const QueueState* state = impl_->find_open(queue);
-    return state == nullptr ? ErrorCode::ok : state->obstacle(bytes);
+    return state == nullptr ? ErrorCode::ok : state->obstacle(bytes, may_drop);
 }
 
 UserId GroupState::owner(QueueId queue) const {
@@ -178,6 +192,7 @@ Usage GroupState::usage(UserId owner) const {
 }
 
 size_t GroupState::queue_count() const { return impl_->queues.size(); }
+const std::set<QueueId>& GroupState::topics() const { return impl_->topics; }
 
 std::vector<QueueId> GroupState::queues() const {
     std::vector<QueueId> ids;

@@ -102,17 +102,19 @@ public:
     uint64_t would_make_ready(const Command& send, std::set<uint64_t>& opened) const;
     // True if a receive with this attempt id would get the messages of an earlier one.
     bool remembers(QueueId queue, const IdHash& attempt) const;
-    // These three are about an open queue.
+    // These are about an open queue. Where they take a subscription, they are about that one's backlog in a topic.
     Transfers transfers(QueueId queue) const;
-    TransferWork transfer_work(QueueId queue) const;
+    TransferWork transfer_work(QueueId queue, SubscriptionId subscription = {}) const;
+    // Returns the subscriptions of a topic that have a backlog, by id; none while its deliveries are paused.
+    std::vector<SubscriptionId> backlogs_to_deliver(QueueId topic) const;
     // Returns what the queue would contribute to a redrive that begins now; no partition if it has no messages.
     RedriveShare redrive_share(QueueId queue) const;
     std::vector<Finding> explain(QueueId queue, MessageSeq seq, ClusterTime now) const;
     // Returns the messages of the batch under way.
-    std::vector<Delivery> batch(QueueId queue) const;
+    std::vector<Delivery> batch(QueueId queue, SubscriptionId subscription = {}) const;
     // Returns the last errors of those messages, or nothing if none has one.
     std::vector<std::string> errors_of_batch(QueueId queue) const;
-    // Returns the open queues that have dead letters or an active redrive.
+    // Returns the open queues that have dead letters or an active redrive, and the topics that have to deliver.
     const std::set<QueueId>& courier_queues() const;
     // True if the result of an earlier command with this one's token is still remembered.
     bool remembers(const Command& command) const;
@@ -122,7 +124,7 @@ public:
     Counters counters(QueueId queue) const;
     Usage usage(QueueId queue) const;
     // Returns why the queue would take in no message of this size from another queue; ok if it might.
-    ErrorCode obstacle(QueueId queue, uint64_t bytes) const;
+    ErrorCode obstacle(QueueId queue, uint64_t bytes, bool may_drop = false) const;
     // Returns the reply to a send that would change nothing at `now`, since the queue is full or all messages are too
     // large for it; nothing if it might change something.
     std::optional<SendReply> refusal(QueueId queue, const Send& command, ClusterTime now) const;
@@ -132,7 +134,8 @@ public:
     // Returns the bytes of all live messages' bodies. O(owners).
     uint64_t live_bytes() const;
     size_t queue_count() const;
-    std::vector<QueueId> queues() const;  // sorted, with closed copies; O(queues)
+    const std::set<QueueId>& topics() const;  // those among them
+    std::vector<QueueId> queues() const;      // sorted, with closed copies; O(queues)
     // Up to `count_max` live messages with seq >= from, oldest first, without leasing; for Peek.
     using MessageState = quern::queue::MessageState;
     struct Peeked {
@@ -161,6 +164,7 @@ public:
         bool receives_paused = false;
         uint64_t leaving = 0;  // dead letters and redriven messages that wait for another queue to accept them
         uint64_t moved = 0;
+        bool is_topic = false;  // transfers() then has its backlogs
     };
     std::optional<Summary> summary(QueueId queue) const;  // nothing unless the queue is open
     // Visits the open ones among the next `count_max` queues behind `after`. Returns the last one; 0 if none follows.

@@ -25,7 +25,8 @@ GroupState::Summary summary_of(const QueueState& queue, ClusterTime now) {
             first == no_message ? ClusterTime::never() : ClusterTime{data.table.find(first)->sent_ms},
             (data.attributes.paused & receives_paused) != 0,
             leaving_of(data),
-            data.extras ? data.extras->moved : 0};
+            data.extras ? data.extras->moved : 0,
+            data.attributes.topic};
 }
 
 }  // namespace

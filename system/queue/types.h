@@ -122,6 +122,17 @@ struct RedriveShare {
     bool operator==(const RedriveShare&) const = default;
 };
 
+// The messages of a topic that one subscription has yet to get.
+struct BacklogStatus {
+    SubscriptionId subscription{};
+    uint64_t messages = 0;
+    MessageSeq first{};
+    MessageSeq last{};
+    ClusterTime oldest_sent{};
+    ErrorCode obstacle = ErrorCode::ok;  // why they do not move
+    bool operator==(const BacklogStatus&) const = default;
+};
+
 // What a queue has exchanged with others. In Counters a message that is leaving counts as delayed, and one that has
 // moved as deleted.
 struct Transfers {
@@ -130,6 +141,10 @@ struct Transfers {
     uint64_t dead_letters_taken = 0;
     ErrorCode obstacle = ErrorCode::ok;  // why its dead letters do not move
     std::vector<Redrive> redrives{};     // oldest first; only the last one may be active
+    // The rest is about a topic, whose `leaving` and `moved` count each message once for each recipient.
+    uint64_t diverted = 0;  // to the dead-letter queue of a subscription; not part of `moved`
+    uint64_t discarded = 0;
+    std::vector<BacklogStatus> backlogs{};  // by id; none is empty
     bool operator==(const Transfers&) const = default;
 };
 
@@ -156,6 +171,13 @@ struct TransferWork {
     UserId starter{};           // who must be allowed to send to the destination
     RedriveShare share{};       // whose turn it is; without a partition, the queue's own
     Redrive last_redrive{};     // id 0: there was none
+
+    // For one subscription of a topic. The batch above is then its own.
+    BacklogStatus backlog{};
+    std::vector<uint8_t> raw{};  // beside the batch's messages: 1 if it goes without an envelope
+    bool diverts = false;        // the batch goes to the subscription's dead-letter queue
+    // For a topic as a whole: the subscriptions that have a backlog and no courier.
+    std::vector<SubscriptionId> unattended{};
     bool operator==(const TransferWork&) const = default;
 };
 

@@ -4,6 +4,7 @@
 
 #include "system/base/telemetry/log.h"
 #include "system/base/text_encoding.h"
+#include "system/metadata/condition_values.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/policy_statement.h"
 
@@ -112,9 +113,26 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
     return std::nullopt;
 }
 
+std::string default_topic_policy(std::string_view arn) {
+    const std::string_view up_to_account = arn.substr(0, arn.rfind(':'));
+    Json statement = Json::object({{"Sid", "__default_statement_ID"}, {"Effect", "Allow"}});
+    statement["Principal"]["AWS"] = "*";
+    statement["Action"] = one_or_list({"GetTopicAttributes", "SetTopicAttributes", "AddPermission", "RemovePermission",
+                                       "DeleteTopic", "Subscribe", "ListSubscriptionsByTopic", "Publish"},
+                                      "SNS:", "");
+    statement["Resource"] = std::string(arn);
+    statement["Condition"]["StringEquals"]["AWS:SourceOwner"] =
+        std::string(up_to_account.substr(up_to_account.rfind(':') + 1));
+    Json policy = Json::object({{"Version", "2008-10-17"}, {"Id", "__default_policy_ID"}});
+    policy["Statement"].push_back(std::move(statement));
+    return text_of(policy);
+}
+
 Checked<std::string> with_permission(std::string_view document, const Permission& permission, std::string_view arn) {
-    Json policy = document_of(document).value_or(
-        Json::object({{"Version", "2008-10-17"}, {"Id", fmt::format("{}/SQSDefaultPolicy", arn)}}));
+    const bool is_topic = metadata::matches_arn("arn:*:sns:*:*:*", arn);
+    Json policy =
+        document_of(is_topic && document.empty() ? default_topic_policy(arn) : std::string(document))
+            .value_or(Json::object({{"Version", "2008-10-17"}, {"Id", fmt::format("{}/SQSDefaultPolicy", arn)}}));
     Json statements = list_of(policy, "Statement");
     for (const Json& statement : statements) {
         if (has_label(statement, permission.label))
@@ -122,7 +140,7 @@ Checked<std::string> with_permission(std::string_view document, const Permission
     }
     Json added = Json::object({{"Sid", permission.label}, {"Effect", "Allow"}});
     added["Principal"]["AWS"] = one_or_list(permission.accounts, "arn:aws:iam::", ":root");
-    added["Action"] = one_or_list(permission.actions, "SQS:", "");
+    added["Action"] = one_or_list(permission.actions, is_topic ? "SNS:" : "SQS:", "");
     added["Resource"] = std::string(arn);
     statements.push_back(std::move(added));
     policy["Statement"] = std::move(statements);
@@ -142,15 +160,16 @@ Checked<std::string> without_permission(std::string_view document, std::string_v
     return text_of(policy);
 }
 
-std::optional<Fault> check_shared_action(std::string_view name) {
-    const std::optional<metadata::Action> needed = permission_for(name);
+std::optional<Fault> check_shared_action(std::string_view name, bool is_topic) {
+    const std::optional<metadata::Action> needed = permission_for(name, is_topic);
     const bool is_known = needed.has_value();
     if (name == "*" ||
         (is_known && needed != metadata::Action::set_attributes && needed != metadata::Action::delete_queue))
         return std::nullopt;
-    return invalid_value("ActionName", fmt::format("SQS:{}", name),
-                         is_known ? "Only the queue owner is allowed to invoke this action."
-                                  : "Please refer to the appropriate WSDL for a list of valid actions.");
+    return invalid_value(
+        "ActionName", fmt::format("{}:{}", is_topic ? "SNS" : "SQS", name),
+        is_known ? fmt::format("Only the {} owner is allowed to invoke this action.", is_topic ? "topic" : "queue")
+                 : "Please refer to the appropriate WSDL for a list of valid actions.");
 }
 
 }  // namespace quern::sqs

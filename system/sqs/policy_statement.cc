@@ -4,10 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <array>
+#include <span>
 
 #include "system/base/telemetry/log.h"
+#include "system/metadata/authorise.h"
 #include "system/metadata/condition_values.h"
 #include "system/metadata/conditions.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::sqs {
@@ -25,7 +28,7 @@ bool has_only_texts(const PolicyJson& statement, const char* name) {
 
 // --- principals
 
-// Services, roles and federated users do not exist here, so they are left out.
+// Returns the users. Roles and federated users do not exist here, so they are left out.
 std::vector<std::string> principals_of(const PolicyJson& statement) {
     const auto found = statement.find("Principal");
     if (found == statement.end()) return {};
@@ -64,6 +67,14 @@ bool names_service(const PolicyJson& statement) {
     return found != statement.end() && found->contains("Service");
 }
 
+// True if topics can deliver to the queue, so that its policy has to keep what it says about them.
+bool judges_deliveries(const PolicyScope& scope) { return !scope.is_topic() && scope.caller.level >= evidence_level; }
+
+bool names_sns(const PolicyJson& statement) {
+    return names_service(statement) && statement.at("Principal").is_object() &&
+           std::ranges::count(texts_of(statement.at("Principal"), "Service"), metadata::sns_principal) > 0;
+}
+
 // --- actions
 
 // Several actions of SQS may need the same permission. A statement is about that permission if it names the main one.
@@ -72,7 +83,7 @@ struct PolicyAction {
     Native native;
     bool is_main = true;
 };
-constexpr PolicyAction policy_actions[] = {
+constexpr PolicyAction queue_policy_actions[] = {
     {"SendMessage", Native::send},
     {"ReceiveMessage", Native::receive},
     {"StartMessageMoveTask", Native::receive, false},
@@ -92,9 +103,35 @@ constexpr PolicyAction policy_actions[] = {
     {"UntagQueue", Native::set_attributes, false},
     {"DeleteQueue", Native::delete_queue},
 };
+constexpr PolicyAction topic_policy_actions[] = {
+    {"Publish", Native::send},
+    {"Subscribe", Native::receive},
+    {"Receive", Native::receive, false},
+    {"GetTopicAttributes", Native::get_attributes},
+    {"ListSubscriptionsByTopic", Native::get_attributes, false},
+    {"ListTagsForResource", Native::get_attributes, false},
+    {"GetDataProtectionPolicy", Native::get_attributes, false},
+    {"SetTopicAttributes", Native::set_attributes},
+    {"AddPermission", Native::set_attributes, false},
+    {"RemovePermission", Native::set_attributes, false},
+    {"TagResource", Native::set_attributes, false},
+    {"UntagResource", Native::set_attributes, false},
+    {"PutDataProtectionPolicy", Native::set_attributes, false},
+    {"DeleteTopic", Native::delete_queue},
+};
 
-bool names_action(std::string_view pattern, const PolicyAction& action) {
-    return metadata::matches_pattern(pattern, fmt::format("sqs:{}", action.name), true);
+// The service whose resource the policy is for.
+struct PolicyService {
+    std::string_view name;
+    std::span<const PolicyAction> actions;
+
+    bool names(std::string_view pattern, const PolicyAction& action) const {
+        return metadata::matches_pattern(pattern, fmt::format("{}:{}", name, action.name), true);
+    }
+};
+
+PolicyService policy_service(bool is_topic) {
+    return is_topic ? PolicyService{"sns", topic_policy_actions} : PolicyService{"sqs", queue_policy_actions};
 }
 
 metadata::ActionSet with_peek(metadata::ActionSet actions) {
@@ -110,12 +147,12 @@ NamedActions unknown_action(std::string_view pattern) {
 }
 
 // Describes the first of these permissions, of which a Deny names only secondary actions.
-NamedActions without_main_action(metadata::ActionSet permissions) {
-    const PolicyAction* main = std::ranges::find_if(policy_actions, [permissions](const PolicyAction& action) {
+NamedActions without_main_action(metadata::ActionSet permissions, const PolicyService& service) {
+    const auto main = std::ranges::find_if(service.actions, [permissions](const PolicyAction& action) {
         return action.is_main && (permissions & metadata::action_bit(action.native)) != 0;
     });
     std::vector<std::string_view> secondary;
-    for (const PolicyAction& action : policy_actions) {
+    for (const PolicyAction& action : service.actions) {
         if (action.native == main->native && !action.is_main) secondary.push_back(action.name);
     }
     return tl::unexpected(fmt::format("{} without the main action {}, which has the same permission",
@@ -123,13 +160,13 @@ NamedActions without_main_action(metadata::ActionSet permissions) {
 }
 
 // Fails for a Deny that would not stop all that it names. Who may not receive may not peek either.
-NamedActions actions_of(const PolicyJson& statement, bool denies) {
+NamedActions actions_of(const PolicyJson& statement, bool denies, const PolicyService& service) {
     metadata::ActionSet actions = 0;
     metadata::ActionSet named = 0;
     for (const std::string& pattern : texts_of(statement, "Action")) {
         bool is_known = false;
-        for (const PolicyAction& action : policy_actions) {
-            if (!names_action(pattern, action)) continue;
+        for (const PolicyAction& action : service.actions) {
+            if (!service.names(pattern, action)) continue;
             is_known = true;
             named |= metadata::action_bit(action.native);
             if (action.is_main || (!denies && action.name == "GetQueueUrl"))
@@ -137,23 +174,23 @@ NamedActions actions_of(const PolicyJson& statement, bool denies) {
         }
         if (denies && !is_known) return unknown_action(pattern);
     }
-    if (denies && named != actions) return without_main_action(named & ~actions);
+    if (denies && named != actions) return without_main_action(named & ~actions, service);
     if (denies && actions == 0) return tl::unexpected(std::string("a statement without an Action"));
     return with_peek(actions);
 }
 
 // The same for NotAction. An Allow gives no permission that one of the excepted actions needs.
-NamedActions actions_besides(const PolicyJson& statement, bool denies) {
+NamedActions actions_besides(const PolicyJson& statement, bool denies, const PolicyService& service) {
     const std::vector<std::string> patterns = texts_of(statement, "NotAction");
     for (const std::string& pattern : patterns) {
-        const auto is_named = [&pattern](const PolicyAction& action) { return names_action(pattern, action); };
-        if (std::ranges::none_of(policy_actions, is_named)) return unknown_action(pattern);
+        const auto is_named = [&](const PolicyAction& action) { return service.names(pattern, action); };
+        if (std::ranges::none_of(service.actions, is_named)) return unknown_action(pattern);
     }
     metadata::ActionSet excepted = 0;
     metadata::ActionSet others = 0;
     metadata::ActionSet main_others = 0;
-    for (const PolicyAction& action : policy_actions) {
-        const auto names_it = [&action](const std::string& pattern) { return names_action(pattern, action); };
+    for (const PolicyAction& action : service.actions) {
+        const auto names_it = [&](const std::string& pattern) { return service.names(pattern, action); };
         const metadata::ActionSet bit = metadata::action_bit(action.native);
         if (std::ranges::any_of(patterns, names_it)) {
             excepted |= bit;
@@ -162,7 +199,7 @@ NamedActions actions_besides(const PolicyJson& statement, bool denies) {
             main_others |= action.is_main ? bit : 0;
         }
     }
-    if (denies && others != main_others) return without_main_action(others & ~main_others);
+    if (denies && others != main_others) return without_main_action(others & ~main_others, service);
     return with_peek(denies ? others : others & ~excepted);
 }
 
@@ -183,17 +220,22 @@ std::string_view field_of_arn(std::string_view arn, int number) {
     return arn.substr(0, arn.find(':'));
 }
 
+std::string resource_arn(const PolicyScope& scope) {
+    if (!scope.is_topic()) return scope.caller.arn_of(scope.queue);
+    return metadata::topic_arn({scope.caller.account, std::string(scope.queue)}, scope.caller.region);
+}
+
 // The partition may be any. So may the region where that restricts access, so that a policy that was copied still does.
 bool is_about(const PolicyJson& statement, bool denies, const PolicyScope& scope) {
     const Caller& caller = scope.caller;
     const bool excepts = statement.contains("NotResource");
     const std::vector<std::string> resources = texts_of(statement, excepts ? "NotResource" : "Resource");
-    const std::string arn = caller.arn_of(scope.queue);
+    const std::string arn = resource_arn(scope);
     const bool any_region = denies != excepts || caller.own_region.empty();
     const bool is_named = std::ranges::any_of(resources, [&](std::string_view pattern) {
         const std::string_view region = any_region ? field_of_arn(pattern, 3) : caller.region;
-        const std::string there =
-            fmt::format("arn:{}:sqs:{}:{}:{}", field_of_arn(pattern, 1), region, caller.account, scope.queue);
+        const std::string there = fmt::format("arn:{}:{}:{}:{}:{}", field_of_arn(pattern, 1), field_of_arn(arn, 2),
+                                              region, caller.account, metadata::without_topic_mark(scope.queue));
         return metadata::matches_pattern(pattern, arn) || metadata::matches_pattern(pattern, there);
     });
     return resources.empty() || is_named != excepts;
@@ -291,26 +333,36 @@ Interpreted interpret_targets(const PolicyJson& statement, bool denies, std::vec
     if (!names_resources_plainly(statement, "NotResource"))
         return unenforceable(denies, "a NotResource that is no plain ARN");
     if (!is_about(statement, denies, scope)) {
-        return StatementReading{{}, "has no Resource that matches " + scope.caller.arn_of(scope.queue)};
+        return StatementReading{{}, "has no Resource that matches " + resource_arn(scope)};
     }
     if (denies && !names_principals_plainly(statement))
         return unenforceable(denies, "a Principal that is missing, is a pattern, or cannot be read");
-    const NamedActions actions =
-        statement.contains("NotAction") ? actions_besides(statement, denies) : actions_of(statement, denies);
+    const PolicyService service = policy_service(scope.is_topic());
+    const NamedActions actions = statement.contains("NotAction") ? actions_besides(statement, denies, service)
+                                                                 : actions_of(statement, denies, service);
     if (!actions) return unenforceable(denies, actions.error());
     metadata::Statement enforced{denies ? metadata::Effect::deny : metadata::Effect::allow, *actions,
                                  principals_of(statement), std::move(conditions)};
     StatementReading reading;
     if (enforced.actions == 0) {
-        reading.mistake = "names no Action that has a permission, such as sqs:SendMessage";
+        reading.mistake = fmt::format("names no Action that has a permission, such as {}:{}", service.name,
+                                      service.actions.front().name);
     } else if (enforced.principals.empty() && !names_service(statement)) {
         reading.mistake = "names no account or user as its Principal";
     }
-    // Whoever sets a policy must hold what it allows. An Allow for AWS services gives nothing away, so it is left out.
-    const bool reaches_no_user =
-        !enforced.conditions.empty() &&
-        (enforced.principals.empty() || std::ranges::any_of(enforced.conditions, metadata::needs_service));
-    if (denies || !reaches_no_user) reading.statement = std::move(enforced);
+    // Whoever sets a policy must hold what it allows. An Allow for AWS services gives away at most that
+    // topics may deliver, so the rest of it is left out.
+    const bool for_sns = judges_deliveries(scope) && names_sns(statement);
+    const bool reaches_no_user = (enforced.principals.empty() && (for_sns || !enforced.conditions.empty())) ||
+                                 std::ranges::any_of(enforced.conditions, metadata::needs_service);
+    if (for_sns) enforced.principals.emplace_back(metadata::sns_principal);
+    if (!denies && reaches_no_user) {
+        enforced.actions &= metadata::action_bit(Native::send);
+        const bool reaches_sns =
+            for_sns || (judges_deliveries(scope) && std::ranges::count(enforced.principals, "*") > 0);
+        if (!reaches_sns || enforced.actions == 0) return reading;
+    }
+    reading.statement = std::move(enforced);
     return reading;
 }
 
@@ -335,9 +387,9 @@ Interpreted interpret_members(const PolicyJson& statement, bool denies, const Po
     return interpret_targets(statement, denies, std::move(*conditions), scope);
 }
 
-metadata::Statement deny_all_without_tls() {
+metadata::Statement deny_all_without_tls(const PolicyService& service) {
     metadata::ActionSet actions = 0;
-    for (const PolicyAction& action : policy_actions) actions |= metadata::action_bit(action.native);
+    for (const PolicyAction& action : service.actions) actions |= metadata::action_bit(action.native);
     return {metadata::Effect::deny, with_peek(actions), {"*"}, {{"Bool", "aws:SecureTransport", {"false"}}}};
 }
 
@@ -357,9 +409,10 @@ std::vector<std::string> texts_of(const PolicyJson& object, const char* name) {
     return texts;
 }
 
-std::optional<metadata::Action> permission_for(std::string_view action) {
-    const PolicyAction* found = std::ranges::find(policy_actions, action, &PolicyAction::name);
-    return found == std::end(policy_actions) ? std::nullopt : std::optional(found->native);
+std::optional<metadata::Action> permission_for(std::string_view action, bool is_topic) {
+    const PolicyService service = policy_service(is_topic);
+    const auto found = std::ranges::find(service.actions, action, &PolicyAction::name);
+    return found == service.actions.end() ? std::nullopt : std::optional(found->native);
 }
 
 tl::expected<StatementReading, StatementRefusal> interpret_statement(const PolicyJson& statement,
@@ -375,7 +428,7 @@ tl::expected<StatementReading, StatementRefusal> interpret_statement(const Polic
     Interpreted interpreted = interpret_members(statement, denies, scope);
     if (interpreted || !denies || !is_about_plain_text(statement)) return interpreted;
     // The usual Deny of requests without TLS is accepted whatever its other members are.
-    if (reads_conditions(scope)) return StatementReading{deny_all_without_tls()};
+    if (reads_conditions(scope)) return StatementReading{deny_all_without_tls(policy_service(scope.is_topic()))};
     // A node with TLS has no port without it.
     if (scope.caller.port_has_tls) return StatementReading{};
     return interpreted;

@@ -14,14 +14,16 @@ PolicyJson list_of(const PolicyJson& object, const char* name);
 // Returns the strings among them.
 std::vector<std::string> texts_of(const PolicyJson& object, const char* name);
 
-// Returns the permission that an action, such as "SendMessage", needs on a queue.
-std::optional<metadata::Action> permission_for(std::string_view action);
+// Returns the permission that an action, such as "SendMessage", needs on a queue or a topic.
+std::optional<metadata::Action> permission_for(std::string_view action, bool is_topic = false);
 
 // The policy that a statement is part of.
 struct PolicyScope {
     const Caller& caller;
-    std::string_view queue;
+    std::string_view queue;      // or a topic, with its mark
     bool has_variables = false;  // its Version is 2012-10-17
+
+    bool is_topic() const { return metadata::is_topic_name(queue); }
 };
 
 // Each text continues the words "statement N".

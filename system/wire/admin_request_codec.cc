@@ -149,6 +149,16 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreQueueReques
     return {fb::Operation::RestoreQueue, make_upkeep_command(builder, *request.restore)};
 }
 
+EncodedOperation make_admin(FlatBufferBuilder& builder, const ChangeSubscriptionRequest& request) {
+    return {fb::Operation::ChangeSubscription, make_subscription_change(builder, *request.change)};
+}
+
+EncodedOperation make_admin(FlatBufferBuilder& builder, const DiscardBacklogRequest& request) {
+    return {fb::Operation::DiscardBacklogRequest,
+            fb::CreateDiscardBacklogRequest(builder, request.discard.subscription.value, request.discard.through.value)
+                .Union()};
+}
+
 EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreMessagesRequest& request) {
     const auto bytes = static_cast<uint32_t>(request.page.size());
     return {fb::Operation::RestoreMessagesRequest, fb::CreateRestoreMessagesRequest(builder, bytes).Union()};

@@ -12,10 +12,10 @@ using metadata::UserRecord;
 
 // The second release does not see these fields, so for it a queue with nothing else has no policies.
 static bool has_policies_of_second_release(const QueueRecord& record) {
-    if (!record.policies) return false;
-    return *record.policies != metadata::QueuePolicies{.encryption = record.policies->encryption,
-                                                       .late_deletes = record.policies->late_deletes,
-                                                       .min_partitions = record.policies->min_partitions};
+    const metadata::QueuePolicies& policies = *record.policies;
+    return !policies.dead_letter_queue.empty() || policies.sources != metadata::Sources::unsaid ||
+           !policies.listed_sources.empty() || !policies.statements.empty() || !policies.document.empty() ||
+           policies.throughput_per_group;
 }
 
 // A version that knows no parts would overlook them, and take the first for the whole queue. This makes it refuse the

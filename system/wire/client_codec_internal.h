@@ -49,6 +49,8 @@ EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreUserRequest
 EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreQueueRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const RestoreMessagesRequest& operation);
 EncodedOperation make_admin(FlatBufferBuilder& builder, const CutRequest& operation);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const ChangeSubscriptionRequest& request);
+EncodedOperation make_admin(FlatBufferBuilder& builder, const DiscardBacklogRequest& request);
 // unsupported_operation for a kind unknown to this version.
 Result<Operation> read_admin(Reader& reader, const fb::Request& request);
 

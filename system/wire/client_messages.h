@@ -172,6 +172,18 @@ struct CancelRedriveRequest {
     uint64_t id = 0;
 };
 
+// The next two are about a topic. See Request::is_topic for the other operations on topics.
+
+// Needs `receive` on the topic. The response has the topic's record, and comes when its group obeys that. Of the change
+// only step, mask and subscription count. An empty account of the subscription's queue stands for the topic's.
+struct ChangeSubscriptionRequest {
+    std::shared_ptr<const metadata::ChangeSubscription> change;  // never null
+};
+// Needs `purge` on the topic, and gets a PurgeResponse.
+struct DiscardBacklogRequest {
+    queue::DiscardBacklog discard;
+};
+
 // The rest is for administrators who take and restore backups (docs/adr/0018), or stop nodes.
 
 struct UpkeepRequest {
@@ -212,7 +224,7 @@ using Operation =
                  TransferLeaderRequest, AddKeyRequest, RemoveKeyRequest, SetShareRequest, SetOwnerRequest,
                  SetNodeStateRequest, SetClusterRequest, MoveQueueRequest, TagQueueRequest, ExplainRequest,
                  StartRedriveRequest, CancelRedriveRequest, UpkeepRequest, RestoreUserRequest, RestoreQueueRequest,
-                 RestoreMessagesRequest, CutRequest>;
+                 RestoreMessagesRequest, CutRequest, ChangeSubscriptionRequest, DiscardBacklogRequest>;
 
 struct Request {
     // The queue by id (as an earlier response gave it; saves the look-up by name) or by name. With both,
@@ -234,12 +246,21 @@ struct Request {
     // both known the queue's newest partition and found no leader of this partition's group. Only a receive gets that
     // response after an attempt that may have been applied.
     uint32_t leader_patience_ms = 0;
+    // True if the request is about a topic, whose `queue_name` has metadata::topic_mark. Without it a topic is not
+    // found, by name or by id, and with it no queue is. A send is then a publish, whose contents are laid out as
+    // publication.h says. Create, delete, set attributes, tag, set owner, status, move and list work as for queues; a
+    // listing's prefix and names have the mark. Requests of administrators that give only an id need not set it.
+    bool is_topic = false;
 };
 
 // --- responses --------------------------------------------------------------------------------------
 
 struct SendResponse {
     std::vector<queue::SendResult> results;  // in the order of the entries
+    // The rest is about a publish.
+    std::vector<SubscriptionId> unattended{};  // for the balancer: these need a courier
+    SubscriptionId slowest{};                  // with queue_full: who has yet to get the topic's oldest message
+    std::string slowest_queue{};               // the balancer adds the name of its queue
 };
 struct ReceivedMessage {
     MessageSeq seq;

@@ -72,6 +72,8 @@ constexpr Row rows[] = {
     row<RestoreQueueRequest>("restore_queue", Action::administer, Handler::queue, mutating),
     row<RestoreMessagesRequest>("restore_messages", Action::administer, Handler::data, mutating | unthrottled),
     row<CutRequest>("cut", Action::administer, Handler::upkeep, none),
+    row<ChangeSubscriptionRequest>("change_subscription", Action::receive, Handler::queue, mutating),
+    row<DiscardBacklogRequest>("discard_backlog", Action::purge, Handler::data, mutating | unthrottled),
 };
 
 template <typename T>

@@ -87,7 +87,7 @@ Buffer encode_request_head(const Request& request) {
     const auto root = fb::CreateRequest(builder, request.queue.value, name, request.token.session ? &token : nullptr,
                                         request.deadline_ms, operation.kind, operation.table, request.begun.ms,
                                         request.first_attempt, request.parts_known.value, request.token.sdk_call,
-                                        request.leader_patience_ms, request.token.attempt.bits);
+                                        request.leader_patience_ms, request.token.attempt.bits, request.is_topic);
     return finish(builder, root, client_request_identifier);
 }
 
@@ -181,6 +181,13 @@ Result<Operation> read_operation(Reader& reader, const fb::Request& from, Pieces
             reader.require(contents.can_take(bytes), "the page is too short");
             return RestoreMessagesRequest{reader.ok() ? contents.take(bytes) : Buffer()};
         }
+        case fb::Operation::ChangeSubscription:
+            return ChangeSubscriptionRequest{std::make_shared<metadata::ChangeSubscription>(
+                read_subscription_change(reader, *from.operation_as_ChangeSubscription()))};
+        case fb::Operation::DiscardBacklogRequest: {
+            const auto& discard = *from.operation_as_DiscardBacklogRequest();
+            return DiscardBacklogRequest{{SubscriptionId(discard.subscription()), MessageSeq(discard.through())}};
+        }
         default: return read_admin(reader, from);
     }
 }
@@ -215,6 +222,7 @@ Result<Request> decode_request(const Buffer& body, uint32_t head_bytes) {
     request.first_attempt = from.first_attempt();
     request.parts_known = CatalogueVersion(from.parts_known());
     request.leader_patience_ms = from.leader_patience_ms();
+    request.is_topic = from.is_topic();
     reader.require(request.begun.ms >= 0, "the time of the first attempt is negative");
     // A union's type without its table passes the Verifier.
     if (from.operation_type() != fb::Operation::NONE && from.operation() == nullptr) {

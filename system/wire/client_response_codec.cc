@@ -31,7 +31,10 @@ EncodedBody make_body(FlatBufferBuilder& builder, const SendResponse& send) {
             const queue::SendResult& result = send.results[i];
             *to = fb::SendResult(result.seq.value, result.limit, result.actual, static_cast<uint16_t>(result.error));
         });
-    return {fb::ResponseBody::SendResponse, fb::CreateSendResponse(builder, results).Union()};
+    const auto unattended = make_ids(builder, send.unattended);
+    const auto queue = make_text_if_any(builder, send.slowest_queue);
+    return {fb::ResponseBody::SendResponse,
+            fb::CreateSendResponse(builder, results, unattended, send.slowest.value, queue).Union()};
 }
 
 auto make_messages(FlatBufferBuilder& builder, const std::vector<ReceivedMessage>& messages) {
@@ -148,6 +151,9 @@ SendResponse read(Reader& reader, const fb::SendResponse& from) {
         const fb::SendResult& result = *from.results()->Get(Reader::index(i));
         send.results[i] = {error_code_from(result.error()), MessageSeq(result.seq()), result.limit(), result.actual()};
     }
+    send.unattended = reader.ids<SubscriptionId>(from.unattended());
+    send.slowest = SubscriptionId(from.slowest());
+    send.slowest_queue = reader.text(from.slowest_queue());
     return send;
 }
 

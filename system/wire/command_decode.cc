@@ -32,7 +32,8 @@ public:
           adoptions_left_(reader.count(batch.adoptions())),
           transfers_left_(reader.count(batch.transfers())),
           errors_(reader.texts(batch.errors())),
-          error_places_(reader.numbers(batch.error_places())) {
+          error_places_(reader.numbers(batch.error_places())),
+          routes_(reader.texts(batch.routes())) {
         reader.require(errors_.size() == error_places_.size(), "an error lacks its place");
         reader.require(batch.labels() == nullptr || reader.count(batch.labels()) == sends_left_,
                        "a send lacks its label");
@@ -47,7 +48,8 @@ public:
     void read(const fb::Command& from, Command& to);
     bool all_used() const {
         return sends_left_ == 0 && receives_left_ == 0 && deletes_left_ == 0 && changes_left_ == 0 &&
-               attributes_left_ == 0 && adoptions_left_ == 0 && transfers_left_ == 0 && errors_used_ == errors_.size();
+               attributes_left_ == 0 && adoptions_left_ == 0 && transfers_left_ == 0 &&
+               errors_used_ == errors_.size() && routes_used_ == routes_.size();
     }
     ByteSpan rest() const { return contents_; }
 
@@ -70,6 +72,7 @@ private:
         return command.operation.emplace<Operation>();
     }
     void read_entries(size_t count, std::vector<queue::SendEntry>& entries);
+    void read_send(size_t count, queue::Send& send);
     void read_transfer(const fb::Command& from, Command& to);
     void read_receive(queue::Receive& receive);
     void read_delete(size_t count, queue::Delete& deletion);
@@ -90,6 +93,8 @@ private:
     std::vector<std::string> errors_;
     std::vector<uint32_t> error_places_;
     size_t errors_used_ = 0;
+    std::vector<std::string> routes_;
+    size_t routes_used_ = 0;
 };
 
 void ColumnReader::read_entries(size_t count, std::vector<queue::SendEntry>& entries) {
@@ -129,6 +134,14 @@ void ColumnReader::read_receive(queue::Receive& receive) {
     receive.bytes_max = from->bytes_max();
     const fb::CommandHash* attempt = batch_.attempts() == nullptr ? nullptr : at(batch_.attempts(), before, 0);
     receive.attempt = attempt == nullptr ? queue::IdHash{} : queue::IdHash{attempt->high(), attempt->low()};
+}
+
+void ColumnReader::read_send(size_t count, queue::Send& send) {
+    read_entries(count, send.entries);
+    send.routes.clear();
+    if (routes_.empty()) return;
+    reader_.require(routes_used_ < routes_.size(), "a send lacks its routes");
+    if (reader_.ok()) send.routes = std::move(routes_[routes_used_++]);
 }
 
 void ColumnReader::read_delete(size_t count, queue::Delete& deletion) {
@@ -190,7 +203,7 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
     to.token = read_token(&from.token());
     const size_t count = from.item_count();
     switch (from.kind()) {
-        case CommandKind::send: return read_entries(count, reuse<queue::Send>(to).entries);
+        case CommandKind::send: return read_send(count, reuse<queue::Send>(to));
         case CommandKind::receive:
             reader_.require(count == 1, "a receive is counted wrong");
             return read_receive(reuse<queue::Receive>(to));
@@ -217,6 +230,7 @@ void ColumnReader::read(const fb::Command& from, Command& to) {
         case CommandKind::restart_retention:
         case CommandKind::take_share:
         case CommandKind::note_share:
+        case CommandKind::discard_backlog:
         case CommandKind::cancel_redrive: read_transfer(from, to); break;
         case CommandKind::seal_queue: to.operation = queue::SealQueue{}; break;
         case CommandKind::drop_copy: to.operation = queue::DropCopy{}; break;

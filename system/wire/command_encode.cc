@@ -21,7 +21,7 @@ struct Columns {
     size_t adoptions = 0;
     size_t content_bytes = 0;
     size_t transfers = 0;
-    size_t text_bytes = 0;  // of last errors, and of the choices and shares of redrives
+    size_t text_bytes = 0;  // of last errors, of routes, and of the choices and shares of redrives
     bool labels = false;
     bool attempts = false;
 };
@@ -60,6 +60,10 @@ Columns measure(std::span<const Command> commands) {
             const auto* start = std::get_if<queue::StartRedrive>(&command.operation);
             if (start != nullptr && start->choice) columns.text_bytes += limits::label_bytes_max;
             if (start != nullptr) columns.text_bytes += start->shares.size() * sizeof(fb::RedriveShare);
+        } else if (const auto* send = std::get_if<queue::Send>(&command.operation)) {
+            // Beside a publish, each send takes an empty string.
+            constexpr size_t strings_bytes = 32;
+            if (!send->routes.empty()) columns.text_bytes += send->routes.size() + strings_bytes;
         } else if (const auto* receive = std::get_if<queue::Receive>(&command.operation)) {
             ++columns.receives;
             columns.attempts = columns.attempts || receive->attempt;
@@ -108,6 +112,7 @@ KindAndCount kind_of(const Command& command) {
         KindAndCount operator()(const queue::RestartRetention&) { return {CommandKind::restart_retention, 0}; }
         KindAndCount operator()(const queue::TakeShare&) { return {CommandKind::take_share, 0}; }
         KindAndCount operator()(const queue::NoteShare&) { return {CommandKind::note_share, 0}; }
+        KindAndCount operator()(const queue::DiscardBacklog&) { return {CommandKind::discard_backlog, 0}; }
     };
     return std::visit(Visitor{}, command.operation);
 }
@@ -223,6 +228,15 @@ std::pair<Offset<Texts>, Offset<flatbuffers::Vector<uint32_t>>> make_errors(Flat
     return {texts, builder.CreateVector(places)};
 }
 
+Offset<Texts> make_routes(FlatBufferBuilder& builder, const std::vector<Command>& commands) {
+    bool any = false;
+    for_each<queue::Send>(commands, [&](const queue::Send& send) { any = any || !send.routes.empty(); });
+    if (!any) return {};
+    std::vector<std::string_view> routes;
+    for_each<queue::Send>(commands, [&](const queue::Send& send) { routes.push_back(send.routes); });
+    return make_texts(builder, routes, std::identity());
+}
+
 Column<fb::CommandAdoption> make_adoptions(FlatBufferBuilder& builder, const std::vector<Command>& commands,
                                            size_t size) {
     return make_column<fb::CommandAdoption>(builder, size, [&](fb::CommandAdoption*& next) {
@@ -301,10 +315,11 @@ Buffer encode_batch_head(ClusterTime time, uint32_t level, const std::vector<Com
         make_token_column<uint32_t>(builder, commands, [](const Token& token) { return token.attempt.bits; });
     const auto late_deletes = make_flagged_rows(builder, commands, &queue::Delete::accepts_late);
     const auto renewing_changes = make_flagged_rows(builder, commands, &queue::ChangeVisibility::renews_expired);
+    const auto routes = make_routes(builder, commands);
     const auto root = fb::CreateCommandBatch(builder, time.ms, heads, sends, receives, deletes, changes,
                                              attributes_column, as_of_column, owners_column, homes_column, adoptions,
                                              labels, attempts, transfers, errors, error_places, level, expiring_sends,
-                                             sdk_calls, late_deletes, renewing_changes, sdk_attempts);
+                                             sdk_calls, late_deletes, renewing_changes, sdk_attempts, routes);
     return finish(builder, root, command_batch_identifier);
 }
 

@@ -110,7 +110,7 @@ void encode(const MessageAttributes& attributes, std::string& content) {
     for (const MessageAttribute& one : attributes.system) encode_one(one, system_kind, content);
 }
 
-std::optional<MessageAttributes> decode_message_attributes(std::string_view bytes) {
+std::optional<MessageAttributes> decode_message_attributes(std::string_view bytes, size_t count_max) {
     MessageAttributes attributes;
     const auto take = [&](size_t size) {
         return std::string(std::exchange(bytes, bytes.substr(size)).substr(0, size));
@@ -124,7 +124,7 @@ std::optional<MessageAttributes> decode_message_attributes(std::string_view byte
         if (head[0] == 0 || head[0] > system_kind || bytes.size() < name_bytes + head[2] + value_bytes) return {};
         MessageAttribute one{take(name_bytes), std::string(base_types[head[0] - 1]) + take(head[2]), take(value_bytes)};
         AttributeList& list = head[0] == system_kind ? attributes.system : attributes.user;
-        if (!flaw_of(one, head[0] == system_kind).empty() || list.size() == message_attributes_max) return {};
+        if (!flaw_of(one, head[0] == system_kind).empty() || list.size() == count_max) return {};
         if (!list.empty() && list.back().name >= one.name) return {};
         list.push_back(std::move(one));
     }

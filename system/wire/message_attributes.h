@@ -34,7 +34,8 @@ std::string_view flaw_of(const MessageAttribute& attribute, bool of_system);
 // Appends attributes that have no flaw. Each takes as many bytes as SQS counts for it.
 void encode(const MessageAttributes& attributes, std::string& content);
 // Returns nothing for bytes that encode() cannot have made. Native clients may store any.
-std::optional<MessageAttributes> decode_message_attributes(std::string_view bytes);
+std::optional<MessageAttributes> decode_message_attributes(std::string_view bytes,
+                                                           size_t count_max = message_attributes_max);
 // Checks, sorts and encodes what a native client was given.
 Result<std::string> encode_user_attributes(AttributeList attributes);
 

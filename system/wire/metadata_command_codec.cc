@@ -182,6 +182,9 @@ struct CommandMaker {
     EncodedCommand operator()(const metadata::RestoreQueue& o) const {
         return {Kind::RestoreQueue, make_upkeep_command(builder, o)};
     }
+    EncodedCommand operator()(const metadata::ChangeSubscription& o) const {
+        return {Kind::ChangeSubscription, make_subscription_change(builder, o)};
+    }
     EncodedCommand operator()(const metadata::Tick&) const {
         return {Kind::TickCommand, fb::CreateTickCommand(builder).Union()};
     }
@@ -330,6 +333,9 @@ void read_metadata_operation(Reader& reader, const fb::MetadataCommand& from, me
         case Kind::ChangeUpkeep: operation = read_upkeep_command(reader, *from.operation_as_ChangeUpkeep()); break;
         case Kind::RestoreUser: operation = read_upkeep_command(reader, *from.operation_as_RestoreUser()); break;
         case Kind::RestoreQueue: operation = read_upkeep_command(reader, *from.operation_as_RestoreQueue()); break;
+        case Kind::ChangeSubscription:
+            operation = read_subscription_change(reader, *from.operation_as_ChangeSubscription());
+            break;
         case Kind::TickCommand: operation = metadata::Tick{}; break;
         default: reader.require(false, "a command is unknown to this version"); break;
     }

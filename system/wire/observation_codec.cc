@@ -9,6 +9,7 @@ using metadata::ConsumerReport;
 using metadata::HealthReport;
 using metadata::QueueReport;
 using metadata::ReplicaReport;
+using metadata::TopicReport;
 using StoredLine = flatbuffers::Vector<int64_t>;
 
 // The order of these lists is part of the protocol.
@@ -33,6 +34,10 @@ constexpr std::array queue_numbers = {&QueueReport::ready,
                                       &QueueReport::late_deletes,
                                       &QueueReport::stuck,
                                       &QueueReport::expired};
+constexpr std::array topic_numbers = {&TopicReport::messages,  &TopicReport::percent_full, &TopicReport::refused,
+                                      &TopicReport::shortage,  &TopicReport::paused,       &TopicReport::stuck,
+                                      &TopicReport::backlog,   &TopicReport::oldest_ms,    &TopicReport::obstacle,
+                                      &TopicReport::may_divert};
 constexpr std::array replica_numbers = {&ReplicaReport::queues, &ReplicaReport::entries_per_second};
 constexpr std::array node_numbers = {&HealthReport::up_ms,
                                      &HealthReport::ready,
@@ -140,6 +145,20 @@ QueueReport read_queue_report(Reader& reader, const fb::QueueReport* from) {
     return queue;
 }
 
+Offset<fb::TopicReport> make_topic_report(FlatBufferBuilder& builder, const TopicReport& topic) {
+    const std::array texts = {make_text(builder, topic.name.account), make_text(builder, topic.name.name),
+                              make_text(builder, topic.queue.account), make_text(builder, topic.queue.name)};
+    const auto numbers = make_fields(builder, topic, topic_numbers);
+    return fb::CreateTopicReport(builder, texts[0], texts[1], numbers, texts[2], texts[3]);
+}
+
+TopicReport read_topic_report(Reader& reader, const fb::TopicReport* from) {
+    TopicReport topic = read_fields(reader, from->numbers(), topic_numbers);
+    topic.name = {reader.text(from->account()), reader.text(from->name())};
+    topic.queue = {reader.text(from->queue_account()), reader.text(from->queue())};
+    return topic;
+}
+
 Offset<fb::Event> make_event(FlatBufferBuilder& builder, const metadata::Event& event) {
     const std::array texts = {make_text(builder, event.kind), make_text(builder, event.text),
                               make_text(builder, event.by)};
@@ -167,7 +186,10 @@ Offset<fb::HealthReport> make_node_report(FlatBufferBuilder& builder, const Heal
     const auto replicas = make_tables<fb::ReplicaReport>(builder, report.replicas, make_replica_report);
     const auto queues = make_tables<fb::QueueReport>(builder, report.queues, make_queue_report);
     const auto events = make_tables<fb::Event>(builder, report.events, make_event);
-    return fb::CreateHealthReport(builder, report.node.value, version, numbers, series, replicas, queues, events);
+    const auto topics = report.topics.empty() ? Offset<flatbuffers::Vector<Offset<fb::TopicReport>>>()
+                                              : make_tables<fb::TopicReport>(builder, report.topics, make_topic_report);
+    return fb::CreateHealthReport(builder, report.node.value, version, numbers, series, replicas, queues, events,
+                                  topics);
 }
 
 HealthReport read_node_report(Reader& reader, const fb::HealthReport* from) {
@@ -178,13 +200,19 @@ HealthReport read_node_report(Reader& reader, const fb::HealthReport* from) {
     report.replicas = reader.tables<ReplicaReport>(from->replicas(), read_replica_report);
     report.queues = reader.tables<QueueReport>(from->queues(), read_queue_report);
     report.events = reader.tables<metadata::Event>(from->events(), read_event);
+    report.topics = reader.tables<TopicReport>(from->topics(), read_topic_report);
     return report;
 }
 
 Offset<fb::Problem> make_problem(FlatBufferBuilder& builder, const metadata::Problem& problem) {
-    const std::array texts = {make_text(builder, problem.code), make_text(builder, problem.text),
-                              make_text(builder, problem.queue.account), make_text(builder, problem.queue.name)};
-    return fb::CreateProblem(builder, texts[0], texts[1], problem.node.value, texts[2], texts[3], problem.urgent);
+    const std::array texts = {make_text(builder, problem.code),
+                              make_text(builder, problem.text),
+                              make_text(builder, problem.queue.account),
+                              make_text(builder, problem.queue.name),
+                              make_text_if_any(builder, problem.topic.account),
+                              make_text_if_any(builder, problem.topic.name)};
+    return fb::CreateProblem(builder, texts[0], texts[1], problem.node.value, texts[2], texts[3], problem.urgent,
+                             texts[4], texts[5]);
 }
 
 metadata::Problem read_problem(Reader& reader, const fb::Problem* from) {
@@ -192,7 +220,8 @@ metadata::Problem read_problem(Reader& reader, const fb::Problem* from) {
             reader.text(from->text()),
             NodeId(from->node()),
             {reader.text(from->account()), reader.text(from->queue())},
-            from->urgent()};
+            from->urgent(),
+            {reader.text(from->topic_account()), reader.text(from->topic())}};
 }
 
 }  // namespace

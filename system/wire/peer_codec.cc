@@ -92,11 +92,13 @@ Encoded encode(const Forward& message) {
     Offset<fb::QueueAttributes> attributes;
     if (ensure) attributes = make_attributes(builder, header.attributes);
     const auto asker = make_text_if_any(builder, header.asker.text());
-    const auto root = fb::CreateForward(
-        builder, header.group.value, header.queue.value, header.record_version.value, header.authorised_at.value,
-        header.principal.value, header.deadline_ms, header.request_head_bytes, static_cast<uint8_t>(header.kind),
-        attributes, static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt, header.home.value,
-        header.contents_from.value, header.level, header.courier, asker, header.accepts_late_deletes);
+    const auto routes = make_text_if_any(builder, header.routes);
+    const auto root = fb::CreateForward(builder, header.group.value, header.queue.value, header.record_version.value,
+                                        header.authorised_at.value, header.principal.value, header.deadline_ms,
+                                        header.request_head_bytes, static_cast<uint8_t>(header.kind), attributes,
+                                        static_cast<uint8_t>(header.answer), header.owner.value, header.first_attempt,
+                                        header.home.value, header.contents_from.value, header.level, header.courier,
+                                        asker, header.accepts_late_deletes, routes, header.subscription.value);
     return {finish(builder, root, forward_identifier), BufferChain(message.request)};
 }
 
@@ -122,6 +124,8 @@ Result<Forward> decode_forward(const Frame& frame) {
     header.level = from.level();
     header.courier = from.courier();
     header.accepts_late_deletes = from.accepts_late_deletes();
+    header.routes = reader.text(from.routes());
+    header.subscription = SubscriptionId(from.subscription());
     const ByteSpan asker = reader.bytes(from.asker());
     if (!asker.empty()) header.asker = Buffer::copy_of(asker.first(std::min(asker.size(), asker_bytes_max)));
     header.answer =

@@ -102,6 +102,8 @@ struct ForwardHeader {
     uint64_t courier = 0;  // transfer: tells the couriers of a queue apart
     Buffer asker{};        // for people: "USER KEY ADDRESS" of who receives, deletes, purges or asks why; may be empty
     bool accepts_late_deletes = false;  // of a delete: what the queue's attribute says, or else the cluster's setting
+    std::string routes{};               // of a publish: see queue::Send
+    SubscriptionId subscription{};      // transfer: whose backlog in a topic the courier delivers
 };
 struct Forward {
     ForwardHeader header;

@@ -18,12 +18,12 @@ Error read_error(Reader& reader, const fb::Error* table) {
 }
 
 Offset<fb::QueueAttributes> make_attributes(FlatBufferBuilder& builder, const QueueAttributes& attributes) {
-    return fb::CreateQueueAttributes(builder, attributes.message_bytes_max, attributes.queue_messages_max,
-                                     attributes.queue_bytes_max, static_cast<uint8_t>(attributes.overflow),
-                                     attributes.visibility_ms, attributes.delay_ms, attributes.retention_ms,
-                                     attributes.receive_wait_ms, attributes.leased_messages_max, attributes.partitions,
-                                     attributes.fifo, attributes.content_deduplication, attributes.group_deduplication,
-                                     attributes.priority_levels, attributes.paused, attributes.receives_max);
+    return fb::CreateQueueAttributes(
+        builder, attributes.message_bytes_max, attributes.queue_messages_max, attributes.queue_bytes_max,
+        static_cast<uint8_t>(attributes.overflow), attributes.visibility_ms, attributes.delay_ms,
+        attributes.retention_ms, attributes.receive_wait_ms, attributes.leased_messages_max, attributes.partitions,
+        attributes.fifo, attributes.content_deduplication, attributes.group_deduplication, attributes.priority_levels,
+        attributes.paused, attributes.receives_max, attributes.topic);
 }
 
 QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table) {
@@ -46,6 +46,7 @@ QueueAttributes read_attributes(Reader& reader, const fb::QueueAttributes* table
     attributes.priority_levels = table->priority_levels();
     attributes.paused = table->paused();
     attributes.receives_max = table->receives_max();
+    attributes.topic = table->topic();
     return attributes;
 }
 
@@ -88,10 +89,14 @@ Offset<fb::QueuePolicies> make_policies(FlatBufferBuilder& builder, const Seldom
     const auto document = make_text(builder, policies->document);
     const metadata::Encryption& encryption = policies->encryption;
     const auto kms_key = encryption.kms_key.empty() ? 0 : make_text(builder, encryption.kms_key);
-    return fb::CreateQueuePolicies(builder, dead_letter_queue, static_cast<uint8_t>(policies->sources), listed,
-                                   statements, document, policies->throughput_per_group,
-                                   static_cast<uint8_t>(encryption.managed), kms_key, encryption.key_reuse_seconds,
-                                   static_cast<uint8_t>(policies->late_deletes), policies->min_partitions);
+    const auto subscriptions = policies->subscriptions.empty()
+                                   ? 0
+                                   : make_tables<fb::Subscription>(builder, policies->subscriptions, make_subscription);
+    const auto settings = policies->topic_settings.empty() ? 0 : make_pairs(builder, policies->topic_settings);
+    return fb::CreateQueuePolicies(
+        builder, dead_letter_queue, static_cast<uint8_t>(policies->sources), listed, statements, document,
+        policies->throughput_per_group, static_cast<uint8_t>(encryption.managed), kms_key, encryption.key_reuse_seconds,
+        static_cast<uint8_t>(policies->late_deletes), policies->min_partitions, subscriptions, settings);
 }
 
 Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePolicies* table) {
@@ -106,7 +111,9 @@ Seldom<metadata::QueuePolicies> read_policies(Reader& reader, const fb::QueuePol
         {reader.in_range(table->managed_encryption(), metadata::Encryption::Managed::on, "encryption is out of range"),
          reader.text(table->kms_key()), table->key_reuse_seconds()},
         reader.in_range(table->late_deletes(), metadata::LateDeletes::accept, "late_deletes is out of range"),
-        table->min_partitions()};
+        table->min_partitions(),
+        reader.tables<metadata::Subscription>(table->subscriptions(), read_subscription),
+        reader.pairs(table->topic_settings())};
 }
 
 Offset<fb::Grant> make_grant(FlatBufferBuilder& builder, const metadata::Grant& grant) {

@@ -103,6 +103,12 @@ std::vector<NodeId> read_nodes(Reader& reader, const flatbuffers::Vector<uint32_
 Offset<Texts> make_addresses(FlatBufferBuilder& builder, const std::vector<std::string>& addresses);
 std::vector<std::string> read_addresses(Reader& reader, const Texts* addresses);
 
+// subscription_codec.cc
+Offset<fb::Subscription> make_subscription(FlatBufferBuilder& builder, const metadata::Subscription& subscription);
+metadata::Subscription read_subscription(Reader& reader, const fb::Subscription* from);
+Offset<void> make_subscription_change(FlatBufferBuilder& builder, const metadata::ChangeSubscription& change);
+metadata::ChangeSubscription read_subscription_change(Reader& reader, const fb::ChangeSubscription& from);
+
 // upkeep_codec.cc
 Offset<fb::Upkeep> make_upkeep(FlatBufferBuilder& builder, const metadata::Upkeep& upkeep);
 metadata::Upkeep read_upkeep(Reader& reader, const fb::Upkeep* table);

@@ -10,7 +10,13 @@ struct RowMaker {
     FlatBufferBuilder& builder;
 
     Offset<fb::CommandTransfer> operator()(const queue::BeginTransfer& begin) const {
-        return fb::CreateCommandTransfer(builder, begin.target.value, begin.source.value, 0, begin.redrive);
+        fb::CommandTransferBuilder row(builder);
+        row.add_subscription(begin.subscription.value);
+        row.add_through(begin.diverts_through.value);
+        row.add_redrive(begin.redrive);
+        row.add_source(begin.source.value);
+        row.add_target(begin.target.value);
+        return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const queue::AdmitTransfer& admit) const {
         const auto name = make_text(builder, admit.source_name);
@@ -21,15 +27,23 @@ struct RowMaker {
         row.add_begun_ms(admit.begun.ms);
         row.add_name(name);
         row.add_numbers(numbers);
+        row.add_like_sends(admit.like_sends);
         return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const queue::EndTransfer& end) const {
         fb::CommandTransferBuilder row(builder);
+        row.add_subscription(end.subscription.value);
         row.add_batch(end.batch);
         row.add_through(end.through.value);
         row.add_redrive(end.redrive);
         row.add_obstacle(static_cast<uint16_t>(end.obstacle));
         row.add_fails(end.fails);
+        return row.Finish();
+    }
+    Offset<fb::CommandTransfer> operator()(const queue::DiscardBacklog& discard) const {
+        fb::CommandTransferBuilder row(builder);
+        row.add_subscription(discard.subscription.value);
+        row.add_through(discard.through.value);
         return row.Finish();
     }
     Offset<fb::CommandTransfer> operator()(const queue::StartRedrive& start) const {
@@ -95,13 +109,22 @@ TransferColumn make_transfer_column(FlatBufferBuilder& builder, const std::vecto
 void read_transfer_row(Reader& reader, fb::CommandKind kind, const fb::CommandTransfer& row, queue::Command& command) {
     auto& operation = command.operation;
     if (kind == fb::CommandKind::begin_transfer) {
-        operation = queue::BeginTransfer{QueueId(row.target()), row.redrive(), QueueId(row.source())};
+        operation = queue::BeginTransfer{QueueId(row.target()), row.redrive(), QueueId(row.source()),
+                                         SubscriptionId(row.subscription()), MessageSeq(row.through())};
     } else if (kind == fb::CommandKind::admit_transfer) {
-        operation = queue::AdmitTransfer{QueueId(row.source()), row.batch(), ClusterTime{row.begun_ms()},
-                                         reader.text(row.name()), reader.ids<MessageSeq>(row.numbers())};
+        operation = queue::AdmitTransfer{QueueId(row.source()),
+                                         row.batch(),
+                                         ClusterTime{row.begun_ms()},
+                                         reader.text(row.name()),
+                                         reader.ids<MessageSeq>(row.numbers()),
+                                         {},
+                                         row.like_sends()};
     } else if (kind == fb::CommandKind::end_transfer) {
-        operation = queue::EndTransfer{row.batch(), MessageSeq(row.through()), error_code_from(row.obstacle()),
-                                       row.redrive(), row.fails()};
+        operation = queue::EndTransfer{
+            row.batch(), MessageSeq(row.through()),         error_code_from(row.obstacle()), row.redrive(),
+            row.fails(), SubscriptionId(row.subscription())};
+    } else if (kind == fb::CommandKind::discard_backlog) {
+        operation = queue::DiscardBacklog{SubscriptionId(row.subscription()), MessageSeq(row.through())};
     } else if (kind == fb::CommandKind::start_redrive) {
         queue::Choice choice{reader.text(row.chosen_source())};
         if (row.chosen_error() != nullptr) choice.error = reader.text(row.chosen_error());

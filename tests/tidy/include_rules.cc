@@ -20,13 +20,13 @@ struct Room {
 #define QUERN_RAFT_TYPES "system/raft/types.h"
 #define QUERN_QUEUE_TYPES                                                                               \
     "system/queue/types.h", "system/queue/command.h", "system/queue/receipt.h", "system/queue/label.h", \
-        "system/queue/counter_table.h"
+        "system/queue/counter_table.h", "system/queue/routes.h"
 #define QUERN_METADATA_TYPES                                                                                         \
     "system/metadata/load.h", "system/metadata/types.h", "system/metadata/command.h", "system/metadata/authorise.h", \
         "system/metadata/listable.h", "system/metadata/observation.h", "system/metadata/problems.h",                 \
         "system/metadata/conditions.h", "system/metadata/condition_values.h", "system/metadata/late_deletes.h",      \
         "system/metadata/replica_count.h", "system/metadata/evidence.h", "system/metadata/health.h",                 \
-        "system/metadata/upkeep.h", "system/metadata/validate.h"
+        "system/metadata/topics.h", "system/metadata/upkeep.h", "system/metadata/validate.h"
 
 // What node.h and host.h hand out, and only declare.
 #define QUERN_NODE_VIEWS                                                                         \
@@ -60,8 +60,12 @@ const std::vector<Room>& system_rooms() {
           "system/io/clock.h"},
          {"flatbuffers/", "rapidjson/"}},
         {"system/link", {"system/base", "system/io", "system/wire"}, {}, {}},
+        {"system/topic",
+         {"system/base", "system/wire"},
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/sqs/json_reader.h", "system/sqs/message_id.h"},
+         {"rapidjson/"}},
         {"system/balancer",
-         {"system/base", "system/io", "system/wire", "system/link"},
+         {"system/base", "system/io", "system/wire", "system/link", "system/topic"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/cache.h", "system/metadata/catalogue.h",
           "system/metadata/secret_box.h"},
          {}},

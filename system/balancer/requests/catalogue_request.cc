@@ -2,6 +2,7 @@
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::balancer {
@@ -46,6 +47,7 @@ void CatalogueRequest::authorise(Target target) {
     ask.action = wire::required_action(request.operation);
     ask.about_asker = target == Target::asker;
     ask.listing = target == Target::listing;
+    ask.is_topic = request.is_topic;
     if (target == Target::name || target == Target::existing_queue) ask.name = request.queue_name;
     if (target == Target::existing_queue) {
         ask.queue_must_exist = ask.want_record = true;
@@ -68,6 +70,13 @@ void CatalogueRequest::on_permit(Result<Granted> granted) {
     granted_ = std::move(*granted);
     permitted_ = true;
     permitted();
+}
+
+Result<void> CatalogueRequest::check_kind(std::string_view name) const {
+    const bool is_topic = arrived_.request.is_topic;
+    if (metadata::is_topic_name(name) == is_topic) return {};
+    return fail(ErrorCode::invalid_name,
+                is_topic ? "the request is about a topic, but names a queue" : "a queue's name cannot begin with '~'");
 }
 
 metadata::QueueName CatalogueRequest::own_name() const {
@@ -123,6 +132,9 @@ void CatalogueChange::change(Change operation) {
     command.authorised_at = granted().authorised_at;
     command.operation = std::move(operation);
     // A node of an earlier release would read such a log entry without its new fields.
+    if (context_.catalogue.level() < evidence_level && metadata::needs_topics(command)) {
+        return finish(metadata::level_too_low(evidence_level));
+    }
     if (context_.catalogue.level() < lossless_level && metadata::level_needed(command) >= lossless_level) {
         return finish(metadata::level_too_low(lossless_level));
     }

@@ -22,6 +22,9 @@ protected:
     void authorise_again();
     virtual void permitted() = 0;
 
+    // Checks that this name or prefix has the mark of topics if, and only if, the request is about a topic.
+    Result<void> check_kind(std::string_view name) const;
+
     // Valid from permitted() on.
     // Returns the name in the request. For one of another account it returns a name that no queue can have.
     metadata::QueueName own_name() const;

@@ -60,7 +60,7 @@ private:
     void on_catalogue_reply(const wire::QueryReply& reply) override {
         if (const auto* found = std::get_if<wire::QueueListAnswer>(&reply.answer)) {
             for (const metadata::QueueRecord& queue : found->records) {
-                if (look_->one_queue && queue.name.name != look_->prefix) continue;
+                if (queue.is_topic() || (look_->one_queue && queue.name.name != look_->prefix)) continue;
                 named_.push_back(queue);
                 if (queue.parts.all.empty()) look_->queues.push_back(queue.id);
                 for (const metadata::Parts::Part& part : queue.parts.all) look_->queues.push_back(part.id);

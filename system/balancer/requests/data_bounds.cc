@@ -95,14 +95,27 @@ bool needs_upkeep_level(const wire::Operation& operation) {
     return std::holds_alternative<wire::RestoreMessagesRequest>(operation);
 }
 
+Result<void> check_kind(const wire::Request& request) {
+    const bool discards = std::holds_alternative<wire::DiscardBacklogRequest>(request.operation);
+    const bool suits_both = std::holds_alternative<wire::SendRequest>(request.operation) ||
+                            std::holds_alternative<wire::QueueStatusRequest>(request.operation) ||
+                            std::holds_alternative<wire::RestoreMessagesRequest>(request.operation);
+    if (suits_both || discards == request.is_topic) return {};
+    return fail(ErrorCode::invalid_argument, std::string(wire::operation_name(request.operation)) +
+                                                 (discards ? " needs a topic" : " needs a queue, not a topic"));
+}
+
 }  // namespace
 
 Result<void> check_bounds(const wire::Request& request) {
     // A name beside an id is checked as well, since it is kept with the request.
     if (!request.queue || !request.queue_name.empty()) {
-        Result<void> name = metadata::validate_queue_name(metadata::resolve_queue_name(request.queue_name, {}).name);
+        const std::string given = metadata::resolve_queue_name(request.queue_name, {}).name;
+        Result<void> name =
+            request.is_topic ? metadata::validate_topic_name(given) : metadata::validate_queue_name(given);
         if (!name) return name;
     }
+    if (Result<void> kind = check_kind(request); !kind) return kind;
     return std::visit([](const auto& operation) { return check(operation); }, request.operation);
 }
 
@@ -123,7 +136,7 @@ Result<void> check_granted(const wire::Request& request, const Granted& granted,
     }
     const auto* send = std::get_if<wire::SendRequest>(&request.operation);
     if (send == nullptr) return {};
-    const std::string_view sender = granted.queue.foreign ? std::string_view(granted.account) : "";
+    const std::string_view sender = granted.queue.foreign && !request.is_topic ? std::string_view(granted.account) : "";
     for (const queue::SendEntry& entry : send->entries) {
         if (entry.label_bytes == 0 && sender.empty()) continue;
         const std::optional<queue::Label> label = queue::decode_label(entry.content, entry.label_bytes);

@@ -92,6 +92,7 @@ void DataRequest::judge(OnPermit on_permit) {
     ask.any_account = ask.action == metadata::Action::administer;
     if (ask.action != metadata::Action::purge || !PLANTED(purge_by_name)) ask.queue = request.queue;
     ask.name = request.queue_name;
+    ask.is_topic = request.is_topic;
     ask.want_record = std::holds_alternative<wire::QueueStatusRequest>(request.operation) || request.begun.ms > 0;
     const auto* start = std::get_if<wire::StartRedriveRequest>(&request.operation);
     if (start != nullptr || std::holds_alternative<wire::CancelRedriveRequest>(request.operation)) {
@@ -161,7 +162,9 @@ void DataRequest::permitted(Result<Granted> granted) {
         poll_wait_ = std::max(poll_wait_, wait);  // it may have waited already, and needs time for its next attempt
         call_.become_poll(arrived_.request, arrived_.came + wait, arrived_.deadline + poll_wait_);
     }
+    const CatalogueVersion version_before = granted_.queue.version;
     granted_ = std::move(*granted);
+    if (is_publish()) route_publish(version_before);
     // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
     if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();
     ask();
@@ -211,6 +214,7 @@ wire::ForwardHeader DataRequest::header() const {
         std::holds_alternative<wire::DeleteRequest>(operation) &&
         metadata::accepts_late_deletes(granted_.queue.attributes.fifo, granted_.queue.late_deletes,
                                        context_.catalogue.settings());
+    if (routes_ != nullptr) header.routes = *routes_;
     return header;
 }
 
@@ -341,6 +345,7 @@ void DataRequest::send_record() {
     wire::Forward forward;
     forward.header = header();
     forward.header.request_head_bytes = 0;
+    forward.header.routes.clear();
     forward.header.kind = wire::ForwardHeader::Kind::ensure_queue;
     // This version keeps the group from taking up a queue again that it has dropped since (queue::EnsureQueue).
     forward.header.authorised_at = granted_.queue.seen_at;
@@ -390,6 +395,7 @@ void DataRequest::pause_then(void (DataRequest::*next)()) {
 void DataRequest::deliver(Answer answer) {
     const bool status = std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation);
     if (status && answer.summary.error.code == ErrorCode::ok) return deliver_status(answer);
+    if (is_publish() && answer.summary.error.code == ErrorCode::ok) return deliver_published(answer);
     if (answer.summary.wants_courier) return deliver_after_courier(std::move(answer));
     if (was_displaced(answer)) return deliver_after_pause(std::move(answer));
     finish(answer.summary.error.code, std::move(answer.message));

@@ -1,4 +1,5 @@
 // A request on one queue's messages: send, receive, delete, change visibility, purge, peek, status, explain, redrive.
+// A send to a topic is a publish, whose recipients are found anew with each permit (data_publish.cc).
 //
 // States: permitting → asking (a GroupCall at the queue's group) → answered. On the way back from asking:
 //   stale_catalogue, or a queue asked for by name is gone  → permitting anew, on a fresh catalogue
@@ -66,6 +67,10 @@ private:
     void deliver_record_from_catalogue();
     void deliver_with_record(wire::Response response);
     void deliver_after_courier(Answer answer);
+    bool is_publish() const;
+    void route_publish(CatalogueVersion version_before);
+    void deliver_published(const Answer& answer);
+    void await_deliveries(const wire::Response& response);
     bool was_displaced(const Answer& answer) const;
     void deliver_after_pause(Answer answer);
     void refuse(Error error);
@@ -93,6 +98,7 @@ private:
     uint64_t renewal_ = 0;            // its number among those whose permits are renewed
     std::unique_ptr<Answer> answer_;  // while delivering
     std::unique_ptr<LifeGuard> awaits_courier_;
+    std::unique_ptr<std::string> routes_;  // of a publish
 };
 
 // Checks what can be refused without asking anybody: empty or too large batches, counts out of range.

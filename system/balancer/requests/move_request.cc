@@ -6,6 +6,7 @@
 #include "system/balancer/tasks/mover.h"
 #include "system/base/telemetry/log.h"
 #include "system/base/tuning.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::balancer {
@@ -15,7 +16,10 @@ namespace {
 class MoveRequest final : public CatalogueRequest {
 public:
     using CatalogueRequest::CatalogueRequest;
-    void start() override { authorise(Target::none); }
+    void start() override {
+        Result<void> valid = check_kind(metadata::resolve_queue_name(arrived_.request.queue_name, {}).name);
+        valid ? authorise(Target::none) : finish(std::move(valid.error()));
+    }
 
 private:
     const wire::MoveQueueRequest& order() const { return std::get<wire::MoveQueueRequest>(arrived_.request.operation); }
@@ -48,8 +52,11 @@ private:
         if (reply.error.code != ErrorCode::ok) return refuse(reply.error);
         if (const auto* found = std::get_if<wire::QueueAnswer>(&reply.answer)) {
             if (found->record) return go_on(*found->record);
-            return refuse(
-                Error(ErrorCode::queue_does_not_exist, "there is no queue " + printable(arrived_.request.queue_name)));
+            const std::string& given = arrived_.request.queue_name;
+            const std::string what = arrived_.request.is_topic
+                                         ? metadata::describe_name(metadata::resolve_queue_name(given, {}).name)
+                                         : "queue " + printable(given);
+            return refuse(Error(ErrorCode::queue_does_not_exist, "there is no " + what));
         }
         const auto* changed = std::get_if<wire::ChangeAnswer>(&reply.answer);
         if (changed == nullptr) return refuse(Error(ErrorCode::protocol_error, "the catalogue's response is invalid"));
@@ -90,9 +97,9 @@ private:
         const std::string why =
             refusal_.code != ErrorCode::ok
                 ? refusal_.detail
-                : fmt::format(
-                      "queue {} stays in group {}; the reason is in the log of the balancer that handled the move",
-                      record.name.name, record.group.value);
+                : fmt::format("{} {} stays in group {}; the reason is in the log of the balancer that handled the move",
+                              record.is_topic() ? "topic" : "queue", metadata::without_topic_mark(record.name.name),
+                              record.group.value);
         const ErrorCode code = refusal_.code == ErrorCode::over_limit ? refusal_.code : ErrorCode::invalid_argument;
         return Error(code, why, refusal_.limit, refusal_.actual);
     }

@@ -122,6 +122,7 @@ metadata::Observation observe(metadata::Survey survey, const metadata::Look& loo
     for (metadata::HealthReport& report : survey.reports) {
         metadata::add_series(seen.series, std::exchange(report.series, {}));
         report.queues.clear();
+        report.topics.clear();
         report.events.clear();
     }
     seen.nodes = std::move(survey.reports);

@@ -1,6 +1,6 @@
 #include "system/balancer/requests/queue_requests.h"
 
-#include "system/balancer/tasks/mover.h"
+#include "system/balancer/requests/queue_change.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/authorise.h"
@@ -10,20 +10,6 @@
 namespace quern::balancer {
 
 namespace {
-
-using Kind = wire::ForwardHeader::Kind;
-
-// Returns the version at which the record in the reply was the newest. A repeated reply has the record as it was then.
-CatalogueVersion seen_at(const metadata::Reply& reply) {
-    return reply.repeated ? std::get<metadata::QueueRecord>(reply.result).version : reply.version;
-}
-
-// The error for a token that was used for another request. Replies remembered by older versions did not say whose they
-// were, and of which request.
-Error another_request() {
-    return Error(ErrorCode::invalid_argument, "the request's idempotency token was already used for another request")
-        .with_outcome(Outcome::unknown);
-}
 
 // Keeps what no queue could have out of the catalogue's log.
 Result<void> check_tags(const wire::TagQueueRequest& request) {
@@ -36,129 +22,6 @@ Result<void> check_tags(const wire::TagQueueRequest& request) {
     Result<void> valid = metadata::validate_tags(removed);
     return valid ? metadata::validate_tags(request.set) : valid;
 }
-
-// Changes the record of a queue, and then sends the change to the queue's group.
-class QueueChange : public CatalogueChange {
-public:
-    using CatalogueChange::CatalogueChange;
-
-protected:
-    // Asks for the permission on the queue that the request names.
-    void authorise_queue(Target target) {
-        const wire::Request& request = arrived_.request;
-        if (!request.queue) {
-            const metadata::QueueName given = metadata::resolve_queue_name(request.queue_name, {});
-            Result<void> valid = metadata::validate_queue_name(given.has_region() ? given.name : request.queue_name);
-            if (!valid) return finish(std::move(valid.error()));
-        }
-        authorise(target);
-    }
-    // Returns the queue's name. A queue given by id is changed under its own name, whatever the request calls it.
-    metadata::QueueName name() const { return granted().record ? granted().record->name : own_name(); }
-    // Returns the queue that the permission is for. If there was none of that name, it returns an id that no queue has:
-    // nobody has judged the policy of one that is made meanwhile.
-    QueueId incarnation() const { return granted().record ? granted().record->id : QueueId{UINT64_MAX}; }
-    // Returns the record in the answer to a change. If it is of another queue than the one asked for, returns null and
-    // answers the request: nobody has judged what this user may do to that queue.
-    const metadata::QueueRecord* take_record(const metadata::Reply& reply) {
-        const auto* record = std::get_if<metadata::QueueRecord>(&reply.result);
-        // An SDK names a queue, and the gateway that takes its retry may know the ID of a later one.
-        const QueueId wanted = reply.repeated && arrived_.request.token.sdk_call ? QueueId{} : arrived_.request.queue;
-        const bool asked = record != nullptr && record->name == name() && (!wanted || wanted == record->id);
-        if (asked || (record != nullptr && PLANTED(reply_of_any_queue))) return record;
-        finish(another_request());
-        return nullptr;
-    }
-    // Sends an idempotent command to the queue's group, and to those of its other parts. `seen_at` is the catalogue
-    // version at which the record was the newest. → on_group_result(), with code ok when it is done.
-    void tell_group(const metadata::QueueRecord& record, CatalogueVersion seen_at, Kind kind) {
-        parts_left_ = record.parts.all;
-        tell_part(record, seen_at, kind, [this] { tell_next_part(); });
-    }
-    // Reads the record of a queue. `then` gets nothing if the queue is forgotten.
-    void read_record(QueueId queue,
-                     Callback<void(const std::optional<metadata::QueueRecord>&, CatalogueVersion)> then) {
-        GroupCall::Options options;
-        options.group = metadata_group;
-        options.deadline = arrived_.deadline;
-        options.payer = identity_.tenant.user;
-        call_.query(options, wire::FindQueueById{queue},
-                    [this, then = std::move(then)](Result<GroupReply> result) mutable {
-                        if (!result) return on_group_result(result.error());
-                        const wire::QueryReply& reply = *result->reply;
-                        if (reply.error.code != ErrorCode::ok) return on_group_result(reply.error);
-                        const auto* answer = std::get_if<wire::QueueAnswer>(&reply.answer);
-                        if (answer == nullptr)
-                            return on_group_result(Error(ErrorCode::protocol_error, "the response is not a record"));
-                        then(answer->record, reply.version);
-                    });
-    }
-    void tell_next_part() {
-        if (parts_left_.size() <= 1) return on_group_result({});
-        const QueueId id = parts_left_.back().id;
-        parts_left_.pop_back();
-        read_record(id, [this](const std::optional<metadata::QueueRecord>& part, CatalogueVersion seen_at) {
-            if (!part) return tell_next_part();
-            if (part->state == metadata::QueueStateKind::active) {
-                return tell_part(*part, seen_at, Kind::ensure_queue, [this] { tell_next_part(); });
-            }
-            tell_part(*part, seen_at, Kind::drop_queue,
-                      [this, dropped = *part] { forget_queue(dropped, [this] { tell_next_part(); }); });
-        });
-    }
-    // `then` runs if it is done.
-    void tell_part(const metadata::QueueRecord& record, CatalogueVersion seen_at, Kind kind, Callback<void()> then) {
-        wire::Forward forward;
-        forward.header.group = record.group;
-        forward.header.queue = record.id;
-        forward.header.record_version = record.version;
-        forward.header.authorised_at = seen_at;
-        forward.header.principal = granted().user;
-        forward.header.kind = kind;
-        forward.header.attributes = record.attributes_in_group();
-        forward.header.home = record.home;
-        if (!PLANTED(group_knows_no_owner)) forward.header.owner = record.owner;
-        GroupCall::Options options;
-        options.group = record.group;
-        options.deadline = arrived_.deadline;
-        options.payer = identity_.tenant.user;
-        options.mutates = true;
-        call_.forward(options, std::move(forward),
-                      [this, then = std::move(then)](const Result<GroupReply>& result) mutable {
-                          const Error& error = result ? result->answer.summary.error : result.error();
-                          error.code == ErrorCode::ok ? then() : on_group_result(error);
-                      });
-    }
-    virtual void on_group_result(const Error& error) = 0;
-    // Removes the record of a dropped queue. `then` runs whether this succeeds or not: if not, the janitor does it
-    // later.
-    void forget_queue(const metadata::QueueRecord& record, Callback<void()> then) {
-        if (!record.other) return forget_record(record.id, std::move(then));
-        // A move has left a copy in another group, which has to go first.
-        context_.mover.drive(record.id);
-        const Instant deadline =
-            std::min(arrived_.deadline, context_.env.clock.now() + context_.env.tuning.adoption_patience);
-        copy_wait_ = std::make_unique<Mover::Wait>(
-            context_.mover, record.id, granted().user, deadline,
-            [this, queue = record.id, then = std::move(then)]() mutable { forget_record(queue, std::move(then)); });
-    }
-    void forget_record(QueueId queue, Callback<void()> then) {
-        metadata::Command command;
-        command.principal = granted().user;
-        command.operation = metadata::ForgetQueue{queue};
-        GroupCall::Options options;
-        options.group = metadata_group;
-        options.deadline = arrived_.deadline;
-        options.mutates = true;
-        options.payer = identity_.tenant.user;
-        call_.query(options, wire::Change{std::move(command)},
-                    [then = std::move(then)](Result<GroupReply>) mutable { then(); });
-    }
-
-private:
-    std::unique_ptr<Mover::Wait> copy_wait_;
-    std::vector<metadata::Parts::Part> parts_left_;
-};
 
 class CreateQueue final : public QueueChange {
 public:
@@ -196,14 +59,16 @@ private:
         record_ = *record;
         if (record_.state == metadata::QueueStateKind::deleting) {
             change_comes_again();
-            return tell_group(record_, seen_at(reply), Kind::drop_queue);
+            return tell_group(record_, version_seen(reply), Kind::drop_queue);
         }
-        // A repeated reply may show a queue that was deleted long ago.
-        if (!reply.repeated) context_.catalogue.learned_queue(record_, reply.version);
-        tell_group(record_, seen_at(reply), Kind::ensure_queue);
+        put_in_force(*record, reply);
     }
     void on_group_result(const Error& error) override {
-        if (record_.state == metadata::QueueStateKind::active) return finish_with(record_);
+        if (record_.state == metadata::QueueStateKind::active) {
+            // The record of a topic has its subscriptions, which must not be shown before they are in force.
+            return record_.is_topic() ? QueueChange::on_group_result(error) : finish_with(record_);
+        }
+        // This is the record of an older queue of that name.
         if (error.code == ErrorCode::ok && ++drops_ <= context_.env.tuning.change_corrections_max) {
             return forget_queue(record_, [this] { create(); });
         }
@@ -211,26 +76,17 @@ private:
                             "the deleted queue of this name has not been removed from its group yet: " + error.detail));
     }
 
-    metadata::QueueRecord record_;  // of an older queue of this name while that is dropped
     unsigned drops_ = 0;
 };
 
 // Changes a queue's attributes, its tags or its owner.
-class ChangeQueue : public QueueChange {
+class ChangeQueue final : public QueueChange {
 public:
     using QueueChange::QueueChange;
     void start() override {
         const auto* set = std::get_if<wire::SetAttributesRequest>(&arrived_.request.operation);
         Result<void> valid = set == nullptr ? Result<void>() : metadata::validate_policies(*set->policies);
         valid ? authorise_queue(Target::existing_queue) : finish(std::move(valid.error()));
-    }
-
-protected:
-    // Answers once the queue's group uses this record.
-    void put_in_force(const metadata::QueueRecord& record, const metadata::Reply& reply) {
-        record_ = record;
-        if (!reply.repeated) context_.catalogue.learned_queue(record_, reply.version);
-        tell_group(record_, seen_at(reply), Kind::ensure_queue);
     }
 
 private:
@@ -243,37 +99,21 @@ private:
             return change(metadata::TagQueue{name(), tag->set, tag->remove, incarnation()});
         }
         const auto& set = std::get<wire::SetAttributesRequest>(arrived_.request.operation);
-        change(
-            metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation(), set.policies, set.expected});
+        // A client may send back the policies that it has read.
+        metadata::QueuePolicies policies = *set.policies;
+        policies.subscriptions.clear();
+        change(metadata::SetQueueAttributes{name(), set.attributes, set.mask, incarnation(), std::move(policies),
+                                            set.expected});
     }
     void changed(const metadata::Reply& reply) override {
         if (const metadata::QueueRecord* record = take_record(reply)) put_in_force(*record, reply);
     }
-    void on_group_result(const Error& error) override {
-        if (error.code == ErrorCode::ok) return finish_with(record_);
-        // The group has dropped some queue since the record was seen. Only the catalogue knows whether it was this one.
-        const bool stale = error.code == ErrorCode::stale_catalogue;
-        if (!stale || ++reads_ > context_.env.tuning.change_corrections_max) return finish_unconfirmed(error);
-        read_record(record_.id, [this](const std::optional<metadata::QueueRecord>& record, CatalogueVersion seen_at) {
-            // A forgotten queue is gone from its group. One that is being deleted may still take messages there.
-            if (!record) return finish_with(record_);
-            const bool deleting = record->state == metadata::QueueStateKind::deleting;
-            tell_group(*record, seen_at, deleting ? Kind::drop_queue : Kind::ensure_queue);
-        });
-    }
-    void finish_unconfirmed(const Error& error) {
-        finish(Error(ErrorCode::outcome_unknown,
-                     "the queue's record was changed, but its group has not confirmed the change: " + error.detail));
-    }
-
-    metadata::QueueRecord record_;
-    unsigned reads_ = 0;
 };
 
 // Makes or opens a queue of a backup.
-class RestoreQueue final : public ChangeQueue {
+class RestoreQueue final : public QueueChange {
 public:
-    using ChangeQueue::ChangeQueue;
+    using QueueChange::QueueChange;
     void start() override { authorise(Target::none); }
 
 private:
@@ -301,7 +141,7 @@ private:
         }
         if (!reply.repeated) context_.catalogue.learned_deletion(record_, reply.version);
         if (PLANTED(deletion_answered_early)) return finish_with(record_);
-        tell_group(record_, seen_at(reply), Kind::drop_queue);
+        tell_group(record_, version_seen(reply), Kind::drop_queue);
     }
     void on_group_result(const Error& error) override {
         if (error.code != ErrorCode::ok) {
@@ -312,8 +152,6 @@ private:
         }
         forget_queue(record_, [this] { finish_with(record_); });
     }
-
-    metadata::QueueRecord record_;
 };
 
 class ListQueues final : public CatalogueQuery {
@@ -330,6 +168,7 @@ private:
                       "the page size for listing queues must be from 1 to " + std::to_string(limits::listed_queues_max),
                       limits::listed_queues_max, list.count_max));
         }
+        if (Result<void> valid = check_kind(list.prefix); !valid) return finish(std::move(valid.error()));
         if (!list.dead_letter_queue.empty()) {
             if (auto valid = metadata::validate_queue_name(list.dead_letter_queue); !valid)
                 return finish(std::move(valid.error()));
@@ -340,7 +179,7 @@ private:
             return finish(Error(ErrorCode::access_denied, "only administrators can list queues of other accounts"));
         }
         in_full_ = list.account == metadata::all_accounts;
-        if (in_full_ && !(list.prefix.empty() && list.dead_letter_queue.empty())) {
+        if (in_full_ && !(metadata::without_topic_mark(list.prefix).empty() && list.dead_letter_queue.empty())) {
             return finish(Error(ErrorCode::invalid_argument,
                                 "a list of all accounts cannot be filtered by prefix or dead-letter queue"));
         }
@@ -348,7 +187,8 @@ private:
             Result<void> valid = metadata::validate_account_in_region(list.account);
             if (!valid) return finish(std::move(valid.error()));
         }
-        ask_behind(list.after);
+        const bool starts_topics = arrived_.request.is_topic && !in_full_ && !metadata::is_topic_name(list.after);
+        ask_behind(starts_topics ? metadata::topic_mark + list.after : list.after);
     }
     void ask_behind(const std::string& after) {
         const auto& list = std::get<wire::ListQueuesRequest>(arrived_.request.operation);
@@ -364,7 +204,7 @@ private:
         const auto* answer = std::get_if<wire::QueueListAnswer>(&reply.answer);
         if (answer == nullptr) return finish_page();
         for (const auto& record : answer->records) {
-            if (!visible(record.name.name)) continue;
+            if (record.is_topic() != arrived_.request.is_topic || !visible(record.name.name)) continue;
             // `more` is set only for a name that the user may see.
             page_.more = page_.names.size() == count_max();
             if (page_.more) return finish_page();
@@ -410,6 +250,9 @@ std::unique_ptr<ActiveRequest> make_queue_request(const Context& context, Answer
         std::holds_alternative<wire::TagQueueRequest>(operation) ||
         std::holds_alternative<wire::SetOwnerRequest>(operation)) {
         return std::make_unique<ChangeQueue>(context, sink, identity, std::move(arrived));
+    }
+    if (std::holds_alternative<wire::ChangeSubscriptionRequest>(operation)) {
+        return make_subscription_request(context, sink, identity, std::move(arrived));
     }
     if (std::holds_alternative<wire::RestoreQueueRequest>(operation)) {
         return std::make_unique<RestoreQueue>(context, sink, identity, std::move(arrived));

@@ -5,7 +5,6 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/metadata/authorise.h"
-#include "system/wire/command_codec.h"
 
 namespace quern::balancer {
 
@@ -33,107 +32,12 @@ queue::Label next_label(const wire::ReceivedMessage& message, std::string_view e
 }  // namespace
 
 Courier::Courier(const Context& context, CourierOwner& owner, QueueId queue)
-    : context_(context),
-      owner_(owner),
-      number_(context.env.entropy.next() | 1),
-      call_(context),
-      rest_(context.env.timers) {
-    source_.record.id = queue;
-}
+    : BatchCarrier(context, context.env.entropy.next() | 1, queue, {}), owner_(owner), rest_(context.env.timers) {}
 
 void Courier::hurry() {
     hurried_ = true;
     if (rest_.pending()) rest_.start(context_.env.clock.now(), [this] { ask_for_work(); });
 }
-
-// --- calls
-
-GroupCall::Options Courier::options_for(GroupId group) const {
-    GroupCall::Options options;
-    options.group = group;
-    options.deadline = context_.env.clock.now() + context_.env.tuning.janitor_step_timeout;
-    options.mutates = group != metadata_group;
-    return options;
-}
-
-void Courier::find(wire::Query query, Found found) {
-    call_.query(options_for(metadata_group), std::move(query),
-                [this, found = std::move(found)](Result<GroupReply> result) mutable {
-                    const bool good = result && result->reply->error.code == ErrorCode::ok;
-                    auto* answer = good ? std::get_if<wire::QueueAnswer>(&result->reply->answer) : nullptr;
-                    if (answer == nullptr) return end();
-                    if (!answer->record) return found(nullptr);
-                    // Until its group has dropped it, a deleted queue may still hand out what it has taken in.
-                    if (answer->record->state != metadata::QueueStateKind::active) return end();
-                    const Known known{std::move(*answer->record), result->reply->version};
-                    found(&known);
-                });
-}
-
-void Courier::tell(const Known& queue, const Step& step, Answered answered) {
-    const metadata::QueueRecord& record = queue.record;
-    wire::Forward request;
-    request.header.group = record.group;
-    request.header.queue = record.id;
-    request.header.record_version = record.version;
-    request.header.authorised_at = queue.as_of;
-    request.header.principal = source_.record.owner;
-    request.header.kind = wire::ForwardHeader::Kind::transfer;
-    request.header.answer = wire::ForwardHeader::Answer::peeked_messages;
-    request.header.home = record.home;
-    request.header.courier = number_;
-    request.request = wire::encode_commands({}, {queue::Command{{}, {}, {}, {}, step}}, same_level);
-    if (&queue == &source_) hurried_ = false;
-    forward(queue, request, answered);
-}
-
-void Courier::forward(const Known& queue, const wire::Forward& request, Answered answered) {
-    call_.forward(options_for(queue.record.group), request,
-                  [this, &queue, request, answered](Result<GroupReply> result) {
-                      const ErrorCode code = result ? result->answer.summary.error.code : result.error().code;
-                      // No target takes so old a batch any more, and a copy that it once took has expired.
-                      if (result && code == ErrorCode::cancelled && batch_is_too_old_ && &queue == &target_) {
-                          return tell_source(queue::EndTransfer{work_.batch});
-                      }
-                      if (code != ErrorCode::ok) return refused(queue, request, answered, code);
-                      const wire::Encoded& message = result->answer.message;
-                      BufferChain body(message.head);
-                      body.append(message.attachments);
-                      Result<wire::Response> response =
-                          wire::decode_response(body.flatten(), static_cast<uint32_t>(message.head.size()));
-                      auto* answer = response ? std::get_if<wire::TransferResponse>(&response->body) : nullptr;
-                      answer == nullptr ? end() : (this->*answered)(*answer, response->time);
-                  });
-}
-
-// A batch that was not answered stays under way: only its target can say what became of it.
-void Courier::refused(const Known& queue, const wire::Forward& request, Answered answered, ErrorCode code) {
-    if (PLANTED(doubt_keeps_batch) && &queue == &target_ && call_.ambiguous()) {
-        return tell_source(queue::EndTransfer{work_.batch});
-    }
-    const bool lacks_room =
-        code == ErrorCode::insufficient_storage || code == ErrorCode::queue_full || code == ErrorCode::queue_paused;
-    if (lacks_room && &queue == &target_ && given_up_ == ErrorCode::ok) return give_up_batch(code);
-    const bool disagrees = code == ErrorCode::stale_catalogue || code == ErrorCode::needs_attributes;
-    if (!disagrees && &queue == &partition_) {
-        hold(true);  // dead letters need not wait for that partition
-        return ask_for_work();
-    }
-    if (!disagrees || ++corrections_ > context_.env.tuning.change_corrections_max) return end();
-    if (code == ErrorCode::stale_catalogue) return read_source();
-    wire::Forward ensure{request.header, {}};
-    ensure.header.kind = wire::ForwardHeader::Kind::ensure_queue;
-    ensure.header.answer = wire::ForwardHeader::Answer::short_one;
-    ensure.header.attributes = queue.record.attributes_in_group();
-    ensure.header.owner = queue.record.owner;
-    call_.forward(options_for(queue.record.group), std::move(ensure),
-                  [this, &queue, request, answered](const Result<GroupReply>& result) {
-                      const bool good = result && result->answer.summary.error.code == ErrorCode::ok;
-                      good ? forward(queue, request, answered) : end();
-                  });
-}
-
-// --- steps
 
 void Courier::read_source() {
     target_ = partition_ = {};
@@ -147,15 +51,12 @@ void Courier::read_source() {
 // Dead letters and a redrive take turns.
 void Courier::on_work(wire::TransferResponse& answer, ClusterTime now) {
     const bool redrive_was_last = work_.of_redrive;
-    work_ = std::move(answer.work);
-    batch_ = std::move(answer.batch);
     errors_ = std::move(answer.errors);
-    if (work_.batch != 0) {
-        given_up_ = ErrorCode::ok;
-        batch_is_too_old_ = work_.begun < now.plus_ms(-queue::batch_life_ms);
+    if (take_work(answer, now)) {
         if (!batch_.empty()) return admit();
         return std::exchange(looked_again_, true) ? give_up_batch(ErrorCode::corrupt) : ask_for_work();
     }
+    for (const SubscriptionId subscription : work_.unattended) owner_.on_backlog(source_.record.id, subscription);
     if (std::exchange(share_goes_on_, false)) work_.redrive_due = now.plus_ms(share_poll_ms);
     const bool has_dead_letters = work_.dead_letters != DeadLetters::none && !is_held(false);
     const bool has_redrive = work_.redrive != 0 && !is_held(true);
@@ -224,7 +125,7 @@ void Courier::hand_over_share() {
     tell(partition_,
          queue::TakeShare{redrive.id, redrive.destination, redrive.per_second, work_.share.end, work_.starter,
                           redrive.state == queue::RedriveState::cancelling},
-         &Courier::on_share);
+         static_cast<Answered>(&Courier::on_share));
 }
 
 // A share that has not advanced costs no log entry.
@@ -242,22 +143,7 @@ void Courier::fail_redrive(ErrorCode why) {
     tell_source(queue::EndTransfer{.obstacle = why, .redrive = work_.redrive, .fails = true});
 }
 
-// Offers the batch without its messages. The target then never takes them, or says that it has them already.
-void Courier::give_up_batch(ErrorCode why) {
-    given_up_ = why;
-    batch_.clear();
-    admit();
-}
-
-void Courier::admit() {
-    if (target_.record.id != work_.target) {
-        return find(wire::FindQueueById{work_.target}, [this](const Known* target) {
-            // What a forgotten queue has taken in is gone with it.
-            if (target == nullptr) return tell_source(queue::EndTransfer{work_.batch});
-            target_ = *target;
-            admit();
-        });
-    }
+void Courier::offer_batch() {
     queue::AdmitTransfer admission{source_.record.id, work_.batch, work_.begun};
     if (!work_.of_redrive) admission.source_name = source_.record.whole_name();
     std::vector<std::string> contents;
@@ -273,20 +159,13 @@ void Courier::admit() {
             admission.entries.emplace_back(queue::SendEntry{as_bytes(content), message.body_bytes, 0, label_bytes}),
             {});
     }
-    batch_.clear();
-    tell(target_, std::move(admission), &Courier::on_admitted);
+    offer(std::move(admission));
 }
 
-void Courier::on_admitted(wire::TransferResponse& answer, ClusterTime) {
-    queue::AdmitReply& reply = answer.admitted;
-    if (reply.obstacle == ErrorCode::ok && !reply.through) reply.obstacle = given_up_;
-    corrections_ = 0;
-    looked_again_ = false;
-    if (reply.obstacle != ErrorCode::ok) hold(work_.of_redrive);
-    context_.env.metrics
-        .counter(reply.obstacle == ErrorCode::ok ? "balancer_batches_moved_total" : "balancer_batches_held_up_total")
-        .add();
-    tell_source(queue::EndTransfer{work_.batch, reply.through, reply.obstacle});
+void Courier::on_failure(const Known& queue) {
+    if (&queue != &partition_) return end();
+    hold(true);  // dead letters need not wait for that partition
+    ask_for_work();
 }
 
 // An obstacle that the queue knows already costs no log entry.

@@ -5,13 +5,14 @@
 #include <memory>
 
 #include "system/balancer/tasks/courier.h"
+#include "system/balancer/tasks/deliveries.h"
 #include "system/base/tuning.h"
 
 namespace quern::balancer {
 
 class Couriers final : private CourierOwner {
 public:
-    explicit Couriers(const Context& context) : context_(context) {}
+    explicit Couriers(const Context& context) : context_(context), deliveries_(context) {}
 
     // Sends a courier to the queue, unless there are too many; its leader will then call again. `delivered` runs from
     // the loop when the courier has done what it can. Only the first one for a queue is kept; it returns false for the
@@ -30,7 +31,12 @@ public:
         return true;
     }
 
-    void list_work(OpenWork& work) const { work.add("couriers", couriers_.size()); }
+    // See Deliveries::start().
+    void deliver(QueueId topic, SubscriptionId subscription, Callback<void()> delivered = {}) {
+        deliveries_.start(topic, subscription, std::move(delivered));
+    }
+
+    void list_work(OpenWork& work) const { work.add("couriers", couriers_.size() + deliveries_.count()); }
 
 private:
     struct Sent {
@@ -44,6 +50,7 @@ private:
             context_.env.loop.post(std::move(delivered));
         }
     }
+    void on_backlog(QueueId topic, SubscriptionId subscription) override { deliver(topic, subscription); }
     void on_end(QueueId queue) override {
         on_delivered(queue);
         couriers_.erase(queue);
@@ -51,6 +58,7 @@ private:
 
     const Context& context_;
     std::map<QueueId, Sent> couriers_;
+    Deliveries deliveries_;
 };
 
 }  // namespace quern::balancer

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "system/balancer/catalogue_client.h"
+#include "system/balancer/tasks/couriers.h"
 #include "system/balancer/tasks/mover.h"
 #include "system/base/prng.h"
 #include "system/base/tuning.h"
@@ -47,6 +48,9 @@ void Janitor::take_some(wire::QueueListAnswer& page) {
     for (size_t i = 0; i < std::min(listed, context_.env.tuning.janitor_queues_per_round); ++i) {
         metadata::QueueRecord& record = page.records[(first + i) % listed];
         if (record.other && context_.mover.size() < context_.env.tuning.moves_at_once) context_.mover.drive(record.id);
+        for (const metadata::Subscription& closing : record.policies->subscriptions) {
+            context_.couriers.deliver(record.id, closing.id);
+        }
         if (record.state == metadata::QueueStateKind::deleting) deleting_.push_back(std::move(record));
     }
     left_some_ = page.more || listed > context_.env.tuning.janitor_queues_per_round;

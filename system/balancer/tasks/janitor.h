@@ -2,7 +2,8 @@
 // are being deleted, has each group drop its queue, and lets the catalogue forget it. All steps are idempotent, so any
 // number of balancers may do it at once. When there are many, each round takes some from a random place on the next
 // page of the list. So balancers seldom take the same ones, and deletions that cannot be finished now hold up no
-// others. The same list names the queues that are moving, and it hands some of those to the Mover.
+// others. The same list names the queues that are moving, and it hands some of those to the Mover. It also
+// names the closing subscriptions of topics, each of which gets a courier that removes it once its backlog is empty.
 //
 // States: resting (4 to 8 s) → listing → dropping → forgetting → dropping … → resting, or listing if there
 // are more and some were finished.

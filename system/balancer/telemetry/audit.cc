@@ -96,7 +96,10 @@ void Audit::add_queue(const wire::Request& request, const wire::Response& respon
         id = record->id;
         name = record->name.has_region() ? record->name.in_full() : record->name.name;
     }
-    if (!name.empty()) object.text("queue", name);
+    const size_t mark = name.rfind(':') + 1;  // 0 without an account
+    const bool is_topic = metadata::is_topic_name(std::string_view(name).substr(mark));
+    if (is_topic) name.erase(mark, 1);
+    if (!name.empty()) object.text(is_topic ? "topic" : "queue", name);
     if (id) object.number("queue_id", static_cast<int64_t>(id.value));
 }
 

@@ -56,6 +56,9 @@ void add_policies(const metadata::QueuePolicies& policies, uint32_t mask, JsonFi
         fields.text("late_deletes", metadata::late_deletes_words[static_cast<size_t>(policies.late_deletes)]);
     }
     if ((mask & metadata::min_partitions_bit) != 0) fields.number("min_partitions", int64_t{policies.min_partitions});
+    if ((mask & metadata::topic_settings_bit) != 0 && !policies.topic_settings.empty()) {
+        fields.number("topic_settings", std::ssize(policies.topic_settings));
+    }
     if ((mask & metadata::policy_bit) == 0) return;
     std::vector<std::string_view> principals;
     std::vector<std::string> statements;
@@ -67,6 +70,28 @@ void add_policies(const metadata::QueuePolicies& policies, uint32_t mask, JsonFi
     }
     fields.texts("policy_principals", principals);
     fields.texts("policy_statements", std::vector<std::string_view>(statements.begin(), statements.end()));
+}
+
+// The filter may be long, and may show what messages contain, so only its size is written.
+void add_subscription_change(const metadata::ChangeSubscription& change, JsonFields& fields) {
+    using Command = metadata::ChangeSubscription;
+    constexpr std::array<std::string_view, 4> steps = {"subscribe", "set", "unsubscribe", "remove"};
+    const auto step = static_cast<size_t>(change.step);
+    fields.text("step", step < steps.size() ? steps[step] : "unknown");
+    const metadata::Subscription& given = change.subscription;
+    const bool subscribes = change.step == Command::Step::subscribe;
+    if (subscribes || !given.serial) {
+        fields.text("queue", given.queue.account.empty() ? given.queue.name : given.queue.in_full());
+    } else {
+        fields.number("subscription", static_cast<int64_t>(given.serial.value));
+    }
+    const uint32_t mask = subscribes ? UINT32_MAX : change.mask;
+    if ((mask & Command::raw_bit) != 0) fields.flag("raw", given.raw);
+    if ((mask & Command::filter_bit) != 0) fields.number("filter_bytes", std::ssize(given.filter));
+    if ((mask & Command::filter_scope_bit) != 0) {
+        fields.text("filter_scope", given.filter_scope == metadata::FilterScope::body ? "body" : "attributes");
+    }
+    if ((mask & Command::dead_letter_queue_bit) != 0) fields.text("dead_letter_queue", given.dead_letter_queue);
 }
 
 struct Object {
@@ -98,12 +123,14 @@ struct Change {
         const uint32_t unset =
             (r.policies->late_deletes == metadata::LateDeletes::as_cluster ? metadata::late_deletes_bit : 0) |
             (r.policies->min_partitions == 1 ? metadata::min_partitions_bit : 0);
-        if (r.policies) add_policies(*r.policies, metadata::policies_mask & ~unset, fields);
+        if (r.policies)
+            add_policies(*r.policies, (metadata::policies_mask | metadata::topic_settings_bit) & ~unset, fields);
     }
     void operator()(const wire::SetAttributesRequest& r) const {
         add_attributes(r.attributes, r.mask, fields);
         add_policies(*r.policies, r.mask, fields);
     }
+    void operator()(const wire::ChangeSubscriptionRequest& r) const { add_subscription_change(*r.change, fields); }
     void operator()(const wire::StartRedriveRequest& r) const {
         fields.text("destination", r.redrive.destination).number("per_second", r.redrive.per_second);
         if (!r.redrive.choice.source.empty()) fields.text("source", r.redrive.choice.source);

@@ -634,5 +634,22 @@
     X(error_of_first_in_batch, "balancer", \
       "all dead letters of a batch get the last error of the first one") \
     X(redrive_ignores_choice, "queue", \
-      "a redrive of chosen dead letters takes all")
+      "a redrive of chosen dead letters takes all") \
+    /* topics */ \
+    X(filter_result_reused, "balancer", \
+      "a publish keeps its recipients when it is retried on a newer record") \
+    X(subscribe_answered_early, "balancer", \
+      "a change of a subscription is acknowledged before the topic's group has it") \
+    X(recipients_in_fingerprint, "queue", \
+      "a publish that is retried with other recipients is not recognised") \
+    X(published_body_freed_early, "queue", \
+      "a published message is removed when its first recipient has it") \
+    X(delivery_batches_restart, "queue", \
+      "a subscription's batch numbers start again whenever its backlog was empty") \
+    X(discard_without_bound, "queue", \
+      "a late verdict that a queue is missing also discards later messages") \
+    X(diversion_in_doubt, "balancer", \
+      "a batch whose target has not responded goes to the dead-letter queue") \
+    X(backup_arrivals_by_topic, "backup", \
+      "a backup looks up a delivered batch by its topic, not by its subscription")
 // clang-format on

@@ -4,6 +4,7 @@
 #include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/founding_ids.h"
 #include "system/metadata/placement.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -79,6 +80,7 @@ quern::Result<void> validate_bootstrap(const Bootstrap& command) {
     }
     if (command.level < fixed_level) return fail(ErrorCode::invalid_argument, "a cluster's level is 1 or more");
     if (auto valid = validate_nodes(command.nodes); !valid) return valid;
+    if (command.level < evidence_level && needs_topics(command.first_user)) return fail(level_too_low(evidence_level));
     return validate_first_user(command.first_user);
 }
 

@@ -1,6 +1,7 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/record_codec.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -80,7 +81,22 @@ std::string CatalogueState::find_contradiction() const {
     }
     if (std::string found = find_placement_contradiction(); !found.empty()) return found;
     if (std::string found = find_user_contradiction(); !found.empty()) return found;
+    if (std::string found = find_topic_contradiction(); !found.empty()) return found;
     return find_queue_contradiction();
+}
+
+std::string CatalogueState::find_topic_contradiction() const {
+    size_t topics = 0;
+    std::set<QueueId> closing;
+    for (const auto& [id, topic] : queues) {
+        if (!topic.is_topic()) continue;
+        if (!validate_topic_record(topic, topic.version)) return "a topic has invalid subscriptions";
+        if (topic.parts.version) return "a topic has partitions";
+        if (topic.state != QueueStateKind::active) continue;
+        ++topics;
+        if (has_closing_subscription(topic)) closing.insert(id);
+    }
+    return topics == active_topics && closing == with_closing ? "" : "the topics are miscounted";
 }
 
 std::string CatalogueState::find_placement_contradiction() const {
@@ -150,7 +166,7 @@ std::string CatalogueState::find_queue_contradiction() const {
         if (const char* found = find_in_parts(queue, *this)) return found;
         ++named[queue.group];
         if (queue.other) ++named[queue.other];
-        if (!validate_queue_name(std::string(queue.whole_name()))) return "a queue has an invalid name";
+        if (!validate_record_name(queue.whole_name())) return "a queue has an invalid name";
         if (!validate_account_in_region(queue.name.account)) return "a queue has an invalid account";
         if (!validate_attributes(queue.attributes)) return "a queue has invalid attributes";
         if (!validate_policies(*queue.policies) ||

@@ -5,7 +5,9 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
 #include "system/metadata/catalogue/catalogue_state.h"
+#include "system/metadata/conditions.h"
 #include "system/metadata/record_codec.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -13,20 +15,20 @@ namespace quern::metadata {
 namespace {
 
 Error no_such_queue(const QueueName& name) {
-    return Error(ErrorCode::queue_does_not_exist,
-                 "there is no queue \"" + printable(name.name, limits::queue_name_bytes_max) + "\"");
+    return Error(ErrorCode::queue_does_not_exist, "there is no " + describe_name(name.name));
 }
 
 Error another_incarnation(const QueueName& name) {
     return Error(ErrorCode::stale_catalogue,
-                 "queue \"" + name.name + "\" was deleted and created again since it was looked up");
+                 describe_name(name.name) + " was deleted and created again since it was looked up");
 }
 
 // Returns the mask of what a create names. A request carries all attributes, so those at their defaults are not named.
 uint32_t named_by(const CreateQueue& asked) {
-    uint32_t mask = 0;
+    const QueueAttributes defaults = is_topic_name(asked.name.name) ? default_topic_attributes() : QueueAttributes{};
+    uint32_t mask = topic_settings_bit;
     for (const AttributeInfo& info : attribute_table()) {
-        if (attribute_value(asked.attributes, info) != attribute_value({}, info)) mask |= info.bit;
+        if (attribute_value(asked.attributes, info) != attribute_value(defaults, info)) mask |= info.bit;
     }
     const QueuePolicies& policies = *asked.policies;
     if (!policies.dead_letter_queue.empty()) mask |= dead_letter_queue_bit;
@@ -40,6 +42,11 @@ uint32_t named_by(const CreateQueue& asked) {
     return mask;
 }
 
+bool is_about_services(const Statement& statement) {
+    return std::ranges::count(statement.principals, sns_principal) > 0 ||
+           std::ranges::any_of(statement.conditions, needs_service);
+}
+
 // A program that creates its queue at each start must still start after an operator has changed the queue. So a pause
 // does not count, and from lossless_level on neither does anything that the request does not name.
 std::string difference_to(const QueueRecord& existing, const CreateQueue& asked, uint32_t level) {
@@ -49,6 +56,11 @@ std::string difference_to(const QueueRecord& existing, const CreateQueue& asked,
         const uint32_t named = named_by(asked);
         attributes = merge_attributes(existing.attributes, attributes, named);
         policies = merge_policies(*existing.policies, policies, named);
+    }
+    // Below evidence_level, the same document was stored without what it says about services.
+    if (level >= evidence_level && !policies.document.empty() && policies.document == existing.policies->document &&
+        std::ranges::any_of(policies.statements, is_about_services)) {
+        policies.statements = existing.policies->statements;
     }
     attributes.paused = existing.attributes.paused;
     std::string text = describe_difference(existing.attributes, attributes);
@@ -60,6 +72,8 @@ std::string difference_to(const QueueRecord& existing, const CreateQueue& asked,
                fmt::format("min_partitions is {}, not {}", existing.policies->min_partitions, policies.min_partitions);
     }
     if (existing.policies->encryption != policies.encryption) return text + "its encryption attributes differ";
+    if (existing.policies->topic_settings != policies.topic_settings) return text + "its settings differ";
+    if (existing.is_topic()) return text + "its policy or its throughput scope differs";
     return text + "its dead-letter queue, its allowed sources or its policy differ";
 }
 
@@ -86,6 +100,8 @@ uint64_t share_of(uint64_t all_max, uint64_t held_by_others) {
     return PLANTED(queues_not_shared) ? left : (left + 1) / 2;
 }
 
+bool is_active_topic(const QueueRecord& record) { return record.is_topic() && record.state == QueueStateKind::active; }
+
 bool is_found_by_name(const QueueRecord& record) {
     return record.state == QueueStateKind::active && !record.is_further_part();
 }
@@ -109,10 +125,21 @@ std::optional<Error> CatalogueState::lacks_room(UserId user, const Holding& more
     return std::nullopt;
 }
 
+std::optional<Error> CatalogueState::lacks_room_to_grow(const QueueRecord& before, const QueueRecord& after) const {
+    if (auto valid = validate_topic_record(after, version.next()); !valid) return valid.error();
+    const size_t bytes = record_bytes(before);
+    return lacks_room(after.owner, {0, std::max(record_bytes(after), bytes) - bytes});
+}
+
 void CatalogueState::count_queue(const QueueRecord& record) {
     const size_t bytes = record_bytes(record);
     uses_extensions |= record.policies->has_extensions();
     uses_totals |= static_cast<bool>(record.removed_totals);
+    uses_topics |= needs_topics(record);
+    if (is_active_topic(record)) {
+        ++active_topics;
+        if (has_closing_subscription(record)) with_closing.insert(record.id);
+    }
     Holding& holding = holdings[record.owner];
     ++holding.queues;
     holding.bytes += bytes;
@@ -139,6 +166,8 @@ void CatalogueState::uncount_queue(const QueueRecord& record) {
     }
     with_copy.erase(record.id);
     with_parts.erase(record.id);
+    with_closing.erase(record.id);
+    if (is_active_topic(record)) --active_topics;
 }
 
 void CatalogueState::load_changed(GroupId group, int64_t by) {
@@ -176,12 +205,15 @@ void CatalogueState::add_queue(QueueRecord record) {
 
 CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId principal) {
     if (auto valid = validate_creation(command); !valid) return valid.error();
+    if (!command.policies->subscriptions.empty()) {
+        return Error(ErrorCode::invalid_attribute, "a new topic has no subscriptions; subscribe its queues afterwards");
+    }
     if (auto error = refuses_encryption(*command.policies, settings)) return *error;
     if (const QueueRecord* existing = find_queue(command.name)) {
         const std::string difference = difference_to(*existing, command, settings.level);
         if (difference.empty()) return *existing;
         return Error(ErrorCode::queue_already_exists,
-                     "queue \"" + command.name.name + "\" exists with other attributes: " + difference);
+                     describe_name(command.name.name) + " exists with other attributes: " + difference);
     }
     // No queue is created while an older one may still take requests under the same name.
     const auto older = deleting.lower_bound({command.name, QueueId{}});
@@ -202,8 +234,9 @@ CatalogueState::Result CatalogueState::run(const CreateQueue& command, UserId pr
                        .created = time,
                        .modified = time,
                        .owner = principal,
-                       .policies = to_store(*command.policies, settings)};
+                       .policies = merge_policies(to_store(*command.policies, settings), {}, topic_settings_bit)};
     if (auto error = check_dead_letter_queue(record, principal)) return *error;
+    if (auto valid = validate_topic_record(record, version); !valid) return valid.error();
     const size_t count = record.policies->min_partitions;
     if (auto error = lacks_room(principal, {count, count * record_bytes(record)})) return *error;
     raise_version();
@@ -266,7 +299,8 @@ CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command, Us
     if (command.queue && command.queue != existing->id) return another_incarnation(command.name);
     // Nodes that speak only a lower level do not know the newer attributes, and all must answer alike.
     const uint32_t unknown =
-        ~(attribute_mask_all() | policies_mask) | (settings.level < mobile_level ? partitions_mask() : 0) |
+        ~(attribute_mask_all() | policies_mask | (settings.level >= evidence_level ? topic_settings_bit : 0)) |
+        (settings.level < mobile_level ? partitions_mask() : 0) |
         (settings.level < ordered_level ? ordered_mask() : 0) | (settings.level < lossless_level ? lossless_mask : 0);
     if ((command.mask & unknown) != 0) {
         return Error(ErrorCode::invalid_attribute, "the request names an unknown attribute");
@@ -290,6 +324,7 @@ CatalogueState::Result CatalogueState::run(const SetQueueAttributes& command, Us
             "a queue with a size limit has one part; set partitions to 1, and wait until its other parts have ended");
     }
     if (record.attributes == existing->attributes && record.policies == existing->policies) return *existing;
+    if (auto valid = validate_topic_record(record, version); !valid) return valid.error();
     const size_t before = record_bytes(*existing);
     const size_t count = std::max<size_t>(1, record.parts.all.size());
     const size_t more = (std::max(record_bytes(record), before) - before) * count;
@@ -308,9 +343,7 @@ CatalogueState::Result CatalogueState::run(const TagQueue& command) {
     for (const auto& [key, value] : command.set) record.tags.insert_or_assign(key, value);
     if (auto valid = validate_tags(record.tags); !valid) return valid.error();
     if (record.tags == existing->tags) return *existing;
-    const size_t before = record_bytes(*existing);
-    const size_t more = std::max(record_bytes(record), before) - before;
-    if (auto error = lacks_room(record.owner, {0, more})) return *error;
+    if (auto error = lacks_room_to_grow(*existing, record)) return *error;
     return update_queue(std::move(record));
 }
 

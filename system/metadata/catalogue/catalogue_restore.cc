@@ -5,6 +5,7 @@
 #include "system/metadata/catalogue/catalogue_state.h"
 #include "system/metadata/record_codec.h"
 #include "system/metadata/restored_ids.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -14,11 +15,20 @@ namespace {
 constexpr int64_t restored_version_max = int64_t{1} << 48;
 
 // Returns the attributes of a queue that is being filled. No message expires in it, however slow the restore is.
-QueueAttributes closed(QueueAttributes attributes) {
+QueueAttributes closed(const QueueRecord& record) {
+    QueueAttributes attributes = record.attributes;
     attributes.paused = sends_paused | receives_paused;
     attributes.partitions = 1;
-    attributes.retention_ms = retention_ms_max;
+    if (!record.is_topic()) attributes.retention_ms = retention_ms_max;
     return attributes;
+}
+
+// Whoever found a backlog empty before it was filled must not remove its subscription.
+QueuePolicies closed_again(QueuePolicies policies, CatalogueVersion version) {
+    for (Subscription& subscription : policies.subscriptions) {
+        if (subscription.closed_at) subscription.closed_at = version;
+    }
+    return policies;
 }
 
 Result<void> validate_user(const UserRecord& user) {
@@ -64,8 +74,9 @@ std::optional<Error> CatalogueState::begin_restore(const ChangeUpkeep& command) 
                          std::to_string(restoring.ms) + ", or take a new cluster");
     }
     if (!queues.empty()) {
+        const std::string topics = active_topics == 0 ? "" : " and " + counted_text(active_topics, "topic");
         return Error(ErrorCode::already_exists, "the cluster is not empty: it has " +
-                                                    counted_text(queues.size(), "queue") +
+                                                    counted_text(queues.size() - active_topics, "queue") + topics +
                                                     "; restore into a new cluster, or use `quern backup send`");
     }
     restoring = command.time;
@@ -106,14 +117,15 @@ CatalogueState::Result CatalogueState::run(const RestoreQueue& command, UserId p
     const QueueRecord& given = command.queue;
     if (auto valid = validate_creation({given.name, given.attributes, given.tags, given.policies}); !valid)
         return valid.error();
+    if (auto valid = validate_topic_record(given, version); !valid) return valid.error();
     if (const QueueRecord* existing = find_queue(given.name)) {
-        if (!command.opens || existing->attributes != closed(existing->attributes) || existing->parts.version)
-            return *existing;
+        if (!command.opens || existing->attributes != closed(*existing) || existing->parts.version) return *existing;
         QueueRecord opened = *existing;
         opened.attributes.paused = given.attributes.paused;
         opened.attributes.retention_ms = given.attributes.retention_ms;
         opened.attributes.partitions = given.attributes.partitions;
         opened.policies = merge_policies(*opened.policies, *given.policies, min_partitions_bit);
+        opened.policies = closed_again(*opened.policies, version.next());
         if (auto valid = validate_attributes(opened.attributes); !valid) return valid.error();
         if (auto valid = validate_kind(opened.name.name, opened.attributes, *opened.policies); !valid)
             return valid.error();
@@ -130,7 +142,7 @@ CatalogueState::Result CatalogueState::run(const RestoreQueue& command, UserId p
                        .owner = users.contains(command.owner) ? users.at(command.owner).id : principal,
                        .policies = given.policies};
     if (!command.opens) {
-        record.attributes = closed(record.attributes);
+        record.attributes = closed(record);
         record.policies = merge_policies(*record.policies, {}, min_partitions_bit);
     }
     if (record.attributes.partitions > 1) record.parts = {record.version, {{record.id}}};

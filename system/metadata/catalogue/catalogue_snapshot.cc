@@ -24,6 +24,7 @@ uint16_t format_without_totals(const CatalogueState& state) {
 }
 
 uint16_t format_version_of(const CatalogueState& state) {
+    if (state.settings.level >= evidence_level && state.uses_topics) return topics_catalogue_format_version;
     const bool has_totals = state.settings.level >= evidence_level && state.uses_totals;
     return has_totals ? totals_catalogue_format_version : format_without_totals(state);
 }
@@ -116,7 +117,8 @@ bool read_elastic_fields(RecordReader& reader, CatalogueState& state) {
     for (auto& [id, node] : state.nodes) read_elastic(reader, node);
     for (auto& [id, group] : state.groups) read_elastic(reader, group);
     if (reader.version() >= upkeep_catalogue_format_version) read_upkeep(reader, state.settings.upkeep);
-    state.uses_totals = reader.version() == totals_catalogue_format_version;
+    state.uses_topics = reader.version() == topics_catalogue_format_version;
+    state.uses_totals = reader.version() >= totals_catalogue_format_version;
     state.settings.upkeep.restores_in_send_order = state.uses_totals && reader.below(2) == 1;
     state.uses_extensions =
         state.uses_totals ? reader.below(2) == 1 : reader.version() == extended_catalogue_format_version;
@@ -166,7 +168,7 @@ bool read_queues(RecordReader& reader, CatalogueState& state) {
 bool read_header(RecordReader& reader, CatalogueState& state) {
     if (reader.u32() != magic) return false;
     reader.set_version(reader.u16());
-    if (reader.version() < 1 || reader.version() > totals_catalogue_format_version || reader.u16() != 0) return false;
+    if (reader.version() < 1 || reader.version() > topics_catalogue_format_version || reader.u16() != 0) return false;
     state.index = LogIndex(reader.u64());
     state.time = ClusterTime{reader.i64()};
     state.cluster.high = reader.u64();
@@ -201,7 +203,7 @@ ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_by
         for (const auto& [id, node] : state.nodes) write_elastic(writer, node);
         for (const auto& [id, group] : state.groups) write_elastic(writer, group);
         if (format >= upkeep_catalogue_format_version) write_upkeep(writer, settings.upkeep);
-        if (format == totals_catalogue_format_version) {
+        if (format >= totals_catalogue_format_version) {
             writer.u8(settings.upkeep.restores_in_send_order ? 1 : 0);
             writer.u8(state.uses_extensions ? 1 : 0);
         }
@@ -221,7 +223,7 @@ ByteWriter head_of(const CatalogueState& state, uint16_t format, size_t chunk_by
 
 FrozenCatalogue CatalogueState::freeze(size_t chunk_bytes) const {
     const uint16_t format = format_version_of(*this);
-    FrozenCatalogue::Head head{head_of(*this, format, chunk_bytes), {}, {}, settings.queue_settings()};
+    FrozenCatalogue::Head head{head_of(*this, format, chunk_bytes), {}, {}, settings.queue_settings(), uses_topics};
     const uint16_t previous = format_without_totals(*this);
     if (previous != format) head.without_totals = head_of(*this, previous, chunk_bytes);
     if (previous == extended_catalogue_format_version)
@@ -243,6 +245,7 @@ bool CatalogueState::restore(const std::vector<Buffer>& chunks) {
     if (!read_node_records(reader, *this) || !read_groups(reader, *this)) return false;
     if (!read_elastic_fields(reader, *this)) return false;
     if (!read_users(reader, *this) || !read_queues(reader, *this)) return false;
+    if (uses_topics && reader.version() < topics_catalogue_format_version) return false;
     SessionImage remembered;
     if (!read_sessions(reader, time, bounds.sessions, remembered) || !reader.at_end()) return false;
     sessions = SessionTable(std::move(remembered), bounds.sessions);

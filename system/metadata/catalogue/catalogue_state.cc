@@ -5,6 +5,7 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue/fingerprint.h"
 #include "system/metadata/session_codec.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -43,9 +44,18 @@ const QueuePolicies* policies_of(const Command& command) {
     return restore != nullptr ? &*restore->queue.policies : nullptr;
 }
 
+// A topic's subscriptions would soon push all other replies out of the table of tokens.
+std::string reply_to_remember(const Command& command, const Reply& reply) {
+    const auto* record = std::get_if<QueueRecord>(&reply.result);
+    if (record == nullptr || !record->is_topic()) return store_reply(reply);
+    const auto* change = std::get_if<ChangeSubscription>(&command.operation);
+    return store_reply({.result = with_subject_only(*record, change), .version = reply.version});
+}
+
 }  // namespace
 
 uint32_t level_needed(const Command& command) {
+    if (needs_topics(command)) return evidence_level;
     const auto& operation = command.operation;
     if (const auto* set = std::get_if<SetCluster>(&operation)) {
         if (set->setting >= Setting::encrypted_disks) return lossless_level;
@@ -127,7 +137,13 @@ std::optional<Error> CatalogueState::held_up(const Command& command) const {
         !PLANTED(queue_moves_across_cut)) {
         return Error(ErrorCode::invalid_argument, "queues stay in their groups while a backup is being taken");
     }
-    if (settings.upkeep.restoring.ms != 0 && is_one_of<CreateQueue, DeleteQueue, SetQueueAttributes>(command)) {
+    // The backup needs the subscription of every backlog that its groups have at the cut.
+    const auto* change = std::get_if<ChangeSubscription>(&command.operation);
+    if (change != nullptr && change->step == ChangeSubscription::Step::remove && settings.upkeep.has_cut(time)) {
+        return Error(ErrorCode::invalid_argument, "closing subscriptions stay while a backup is being taken");
+    }
+    if (settings.upkeep.restoring.ms != 0 &&
+        is_one_of<CreateQueue, DeleteQueue, SetQueueAttributes, ChangeSubscription>(command)) {
         return Error(
             ErrorCode::invalid_argument,
             "a backup is being restored; if that was broken off, run `quern backup restore` again, with --cut " +
@@ -169,7 +185,7 @@ Reply CatalogueState::apply(const Command& command) {
     const auto* error = std::get_if<Error>(&reply.result);
     const bool is_conflict = is_edit && error != nullptr && error->code == ErrorCode::queue_changed;
     if (command.token.session && !is_conflict && !comes_again(command, reply) && !PLANTED(catalogue_forgets_tokens)) {
-        sessions.remember(command.principal, token, asked, time, store_reply(reply));
+        sessions.remember(command.principal, token, asked, time, reply_to_remember(command, reply));
     }
     hash_reply(reply);
     return reply;

@@ -1,6 +1,7 @@
 // What the catalogue consists of, and its operations by topic: catalogue_queues.cc,
 // catalogue_users.cc, catalogue_bootstrap.cc, catalogue_nodes.cc, catalogue_groups.cc, catalogue_moves.cc,
-// catalogue_parts.cc, catalogue_dead_letters.cc, catalogue_upkeep.cc, catalogue_restore.cc.
+// catalogue_parts.cc, catalogue_dead_letters.cc, catalogue_subscriptions.cc, catalogue_upkeep.cc,
+// catalogue_restore.cc.
 // Each operation checks everything before it changes anything: an Error means that nothing was changed. A change raises the version by one,
 // and the beginning of a restore by more; what changes nothing does not.
 #pragma once
@@ -61,6 +62,7 @@ public:
     ClusterRecord settings;
     bool uses_extensions = false;  // see extended_catalogue_format_version; stays set, since replies keep old records
     bool uses_totals = false;      // likewise, for totals_catalogue_format_version
+    bool uses_topics = false;      // likewise, for topics_catalogue_format_version
     std::map<NodeId, NodeRecord> nodes;
     std::map<GroupId, GroupRecord> groups;
     SessionTable sessions;  // with replies as session_codec.h makes them
@@ -80,7 +82,9 @@ public:
     std::map<GroupId, uint64_t> named_in_records;           // as `group` or `other`, of any queue
     std::set<QueueId> with_copy;                            // `other` is set
     std::set<QueueId> with_parts;                           // active queues that have or must have several
-    std::map<std::string, std::string> key_owners;          // key id to user name
+    std::set<QueueId> with_closing;                         // active topics that have closing subscriptions
+    size_t active_topics = 0;
+    std::map<std::string, std::string> key_owners;  // key id to user name
     std::map<UserId, std::string> user_names;
     struct Holding {
         uint64_t queues = 0;
@@ -135,6 +139,7 @@ private:
     Result run(const ChangeUpkeep& command);
     Result run(const RestoreUser& command);
     Result run(const RestoreQueue& command, UserId principal);
+    Result run(const ChangeSubscription& command, UserId principal);
 
     // Returns why the command has to wait for the end of a backup or a restore.
     std::optional<Error> held_up(const Command& command) const;
@@ -173,6 +178,8 @@ private:
     std::optional<Error> check_dead_letter_queue(const QueueRecord& record, UserId asker) const;
     // Returns nothing if the user may hold `more`, otherwise an error that says how this would exceed its share.
     std::optional<Error> lacks_room(UserId user, const Holding& more) const;
+    // Returns why a queue or topic may not get this record: it is too large for a topic, or for its owner's share.
+    std::optional<Error> lacks_room_to_grow(const QueueRecord& before, const QueueRecord& after) const;
     // Adds a record to what its owner holds and to the groups that it names, or takes it out.
     void count_queue(const QueueRecord& record);
     void uncount_queue(const QueueRecord& record);
@@ -184,6 +191,7 @@ private:
     void place_groups(const Bootstrap& command);
     void hash_reply(const Reply& reply);
     std::string find_queue_contradiction() const;
+    std::string find_topic_contradiction() const;
     std::string find_user_contradiction() const;
     std::string find_placement_contradiction() const;
 };

@@ -4,6 +4,7 @@
 #include "system/base/telemetry/log.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/catalogue/catalogue_state.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 
 namespace quern::metadata {
@@ -35,6 +36,7 @@ auto find_grant(std::vector<Grant>& grants, const Grant& like) {
 }  // namespace
 
 void CatalogueState::add_user(UserRecord record) {
+    uses_topics |= needs_topics(record);
     for (const AccessKey& key : record.keys) key_owners.emplace(key.id, record.name);
     user_names.emplace(record.id, record.name);
     const std::string name = record.name;
@@ -186,6 +188,7 @@ CatalogueState::Result CatalogueState::run(const RemoveGrant& command) {
 
 UserRecord CatalogueState::update_user(UserRecord record) {
     record.version = raise_version();
+    uses_topics |= needs_topics(record);
     users.put(record.name, record);
     return announce(record);
 }

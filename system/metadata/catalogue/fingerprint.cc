@@ -91,6 +91,20 @@ struct AddAsked {
         add(c.queue.name);
         hash.add(uint64_t{c.opens});
     }
+    // Leaves out what depends on the balancer or the gateway that takes an attempt, and on the user's permissions.
+    void operator()(const ChangeSubscription& c) const {
+        using Step = ChangeSubscription::Step;
+        const Subscription& given = c.subscription;
+        add(c.name);
+        hash.add(uint64_t{c.mask} << 8 | static_cast<uint64_t>(c.step));
+        add(given.queue);
+        if (c.step != Step::subscribe) hash.add(c.step == Step::remove ? given.id.value : given.serial.value);
+        const uint32_t mask = c.step == Step::subscribe ? UINT32_MAX : c.mask;
+        if ((mask & ChangeSubscription::raw_bit) != 0) hash.add(uint64_t{given.raw});
+        if ((mask & ChangeSubscription::filter_bit) != 0) add(given.filter);
+        if ((mask & ChangeSubscription::filter_scope_bit) != 0) hash.add(static_cast<uint64_t>(given.filter_scope));
+        if ((mask & ChangeSubscription::dead_letter_queue_bit) != 0) add(given.dead_letter_queue);
+    }
     void operator()(const SetCluster& c) const {
         hash.add(static_cast<uint64_t>(c.setting));
         hash.add(static_cast<uint64_t>(c.value));
@@ -139,6 +153,7 @@ struct AddAsked {
                 for (const std::string& value : condition.values) add(value);
             }
         }
+        if (!policies->topic_settings.empty()) add(policies->topic_settings);
         if (!policies->has_extensions()) return;
         const Encryption& encryption = policies->encryption;
         hash.add(static_cast<uint64_t>(policies->late_deletes) << 2 | static_cast<uint64_t>(encryption.managed));

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "system/metadata/topics.h"
+
 namespace quern::metadata {
 
 namespace {
@@ -31,13 +33,26 @@ FrozenCatalogue::FrozenCatalogue(Head head, Users users, Queues queues, SessionI
 void FrozenCatalogue::leave_out_totals() {
     QUERN_ASSERT(part_ == Part::head);
     if (!head_.without_totals) return;
-    head_.writer = *std::exchange(head_.without_totals, std::nullopt);
+    if (check_without_topics()) head_.writer = std::move(*head_.without_totals);
+    head_.without_totals.reset();
     has_totals_ = false;
     sessions_ = {};
 }
 
+Result<void> FrozenCatalogue::check_without_topics() const {
+    QUERN_ASSERT(part_ == Part::head);
+    if (!head_.uses_topics) return {};
+    const auto needs_them = [](const auto& record) { return needs_topics(record); };
+    if (const QueueRecord* record = queues_.find(needs_them)) {
+        return backup_would_lack((record->is_topic() ? "" : "the policy of ") + describe_name(record->whole_name()));
+    }
+    const UserRecord* user = users_.find(needs_them);
+    return user == nullptr ? Result<void>() : backup_would_lack("the topic grants of user " + user->name);
+}
+
 Result<void> FrozenCatalogue::leave_out_extensions() {
     QUERN_ASSERT(part_ == Part::head);
+    if (Result<void> fits = check_without_topics(); !fits) return fits;
     if (head_.settings != QueueSettings{})
         return backup_would_lack("the cluster settings encrypted_disks and late_deletes");
     const QueueRecord* extended = queues_.find([](const QueueRecord& queue) {

@@ -22,12 +22,16 @@ public:
         std::optional<ByteWriter> without_totals;
         std::optional<ByteWriter> without_extensions;
         QueueSettings settings;
+        bool uses_topics = false;  // now or earlier
     };
 
     FrozenCatalogue(Head head, Users users, Queues queues, SessionImage sessions);
     // Leaves out the totals of removed partitions and the replies that may hold them. No restore uses either, and
     // programs from before evidence_level cannot read them. Call it before the first chunk.
     void leave_out_totals();
+    // Fails with protocol_version if a record has something that programs without topics cannot read. Call it before
+    // the first chunk.
+    Result<void> check_without_topics() const;
     // Makes the chunks readable for a backup by a program from before lossless_level. They then lack the remembered
     // replies, which no restore uses. Fails with protocol_version, and changes nothing, if they would lack anything
     // else. Call it before the first chunk.

@@ -63,6 +63,7 @@ void QueueExtras::clear(bool fifo) {
     attempts = {};
     errors = {};
     dead = {};
+    backlogs.clear();
     obstacle = ErrorCode::ok;
     close_batch();
 }
@@ -73,7 +74,8 @@ Transfers QueueExtras::transfers() const {
 }
 
 uint64_t QueueExtras::weight() const {
-    return lanes.weight() + seen.size() + attempts.places().size() + 2 * arrivals.size() + 5 * errors.size();
+    return lanes.weight() + seen.size() + attempts.places().size() + 2 * arrivals.size() + 5 * errors.size() +
+           backlogs.weight();
 }
 
 ClusterTime QueueExtras::next_freeing() const {

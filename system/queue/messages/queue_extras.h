@@ -8,6 +8,7 @@
 #include "system/queue/messages/expiring.h"
 #include "system/queue/messages/lanes.h"
 #include "system/queue/messages/receive_attempts.h"
+#include "system/queue/transfer/backlogs.h"
 
 namespace quern::queue {
 
@@ -66,6 +67,8 @@ struct QueueExtras {
 
     Expiring<QueueId, Arrival> arrivals;
     uint64_t dead_letters_taken = 0;
+
+    Backlogs backlogs;  // of a topic, whose batches `batches` numbers too
 
     // These begin to load what the command will look up.
     void prefetch(const Send& send) const;

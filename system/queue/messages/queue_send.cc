@@ -36,12 +36,17 @@ std::optional<Error> QueueState::check_batch(const Send& command) const {
 
 Reply QueueState::send(ApplyContext& ctx, const Send& command) {
     if (std::optional<Error> wrong = check_batch(command)) return {std::move(*wrong)};
+    const bool is_topic = data_->attributes.topic;
+    const auto routes = is_topic ? decode_routes(command.routes, command.entries.size()) : std::nullopt;
+    if (is_topic ? !routes : !command.routes.empty())
+        return {Error(ErrorCode::invalid_argument, "messages to a topic need recipients, and others have none")};
     SendReply reply;
     reply.results.reserve(command.entries.size());
     if (data_->extras) data_->extras->prefetch(command);
     FullGroups full_groups;
     for (const SendEntry& entry : command.entries) {
-        reply.results.push_back(send_one(ctx, command, entry, full_groups));
+        const Route* route = routes ? &(*routes)[reply.results.size()] : nullptr;
+        reply.results.push_back(send_one(ctx, command, entry, route, full_groups));
         if (PLANTED(batch_judged_by_first) && reply.results.front().seq) reply.results.back().error = ErrorCode::ok;
     }
     return {std::move(reply)};
@@ -82,7 +87,7 @@ std::optional<SendResult> QueueState::check(const Send& command, const SendEntry
         result.actual = static_cast<int64_t>(counted);
         return result;
     }
-    if (entry.body_bytes > size || entry.delay_ms < -1 ||
+    if (entry.body_bytes > size || entry.delay_ms < -1 || (a.topic && entry.delay_ms > 0) ||
         (entry.delay_ms > span_ms_max && !PLANTED(delay_without_end))) {
         result.error = ErrorCode::invalid_argument;
         return result;
@@ -112,10 +117,11 @@ MessageSeq QueueState::original_of(const SendEntry& entry, ClusterTime now) cons
 }
 
 // A message that did not fit will be sent again, so no later one of its FIFO group may get in before it.
-SendResult QueueState::send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry,
+SendResult QueueState::send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry, const Route* route,
                                 FullGroups& full_groups) {
     if (std::optional<SendResult> wrong = check(command, entry)) return *wrong;
     if (const MessageSeq original = original_of(entry, ctx.time)) return {ErrorCode::ok, original};
+    if (route != nullptr && route->refusal.error != ErrorCode::ok) return route->refusal;
     if (const auto earlier = full_groups.find(entry.group); earlier != full_groups.end()) return earlier->second;
     if (!make_room(ctx, entry.content.size(), true)) {
         const SendResult refused = refused_as_full(entry.content.size());
@@ -124,6 +130,7 @@ SendResult QueueState::send_one(ApplyContext& ctx, const Send& command, const Se
     }
     const MessageSeq seq = append(ctx, entry, delay_of(entry, data_->attributes), {});
     if (data_->attributes.fifo) extras().seen.remember(entry, seq, ctx.time);
+    if (route != nullptr) fan_out(ctx, seq, route->recipients);
     return {ErrorCode::ok, seq};
 }
 

@@ -21,6 +21,9 @@ Result<void> check_attributes(const Attributes& a) {
     if (a.overflow != Overflow::reject && a.overflow != Overflow::drop_oldest) {
         return fail(ErrorCode::invalid_attribute, "unknown overflow policy");
     }
+    if (a.topic && (a.retention_ms != span_ms_max || a.delay_ms != 0 || a.overflow != Overflow::reject)) {
+        return fail(ErrorCode::invalid_attribute, "a topic neither delays its messages nor lets them expire");
+    }
     if (a.priority_levels < 1 || a.priority_levels > (a.fifo ? 1 : limits::priority_levels_max)) {
         return fail(ErrorCode::invalid_attribute, "priority levels out of range");
     }

@@ -113,6 +113,16 @@ struct QueueData {
     // Returns the oldest live message that is not past retention, or no_message. No ready message before it counts.
     MessageSeq first_current(ClusterTime now) const;
     bool is_in_batch(MessageSeq seq) const;
+    const Backlog* backlog_of(SubscriptionId id) const { return extras ? extras->backlogs.find(id) : nullptr; }
+    // True for a topic that has messages to deliver, and is not paused.
+    bool has_deliveries() const {
+        return attributes.topic && counters.ready > 0 && (attributes.paused & receives_paused) == 0;
+    }
+    // Returns what counts for the totals of the group's queues.
+    const Counters& counted() const {
+        static constexpr Counters none;
+        return attributes.topic ? none : counters;
+    }
 };
 
 // explain.cc: says why the message stands still; with `seq` 0, why the queue does.
@@ -122,6 +132,9 @@ std::vector<MessageSeq> next_to_redrive(const QueueData& data, std::optional<Que
                                         ClusterTime now);
 // transfers.cc
 TransferWork transfer_work(const QueueData& data, ClusterTime now);
+// deliveries.cc
+Transfers topic_transfers(const QueueData& data);
+TransferWork delivery_work(const QueueData& data, SubscriptionId subscription);
 
 class QueueState {
 public:
@@ -134,7 +147,7 @@ public:
     // Returns the reply to a send that would change nothing at `now`, since the queue is full or all messages are too
     // large; nothing if it might change something.
     std::optional<SendReply> refusal(const Send& command, ClusterTime now) const;
-    ErrorCode obstacle(uint64_t bytes) const;  // see GroupState
+    ErrorCode obstacle(uint64_t bytes, bool may_drop) const;  // see GroupState
     Reply receive(ApplyContext& ctx, const Receive& command);
     Reply remove(ApplyContext& ctx, const Delete& command);
     Reply change_visibility(ApplyContext& ctx, const ChangeVisibility& command);
@@ -142,6 +155,7 @@ public:
     Reply begin_transfer(ApplyContext& ctx, const BeginTransfer& command);
     Reply admit_transfer(ApplyContext& ctx, const AdmitTransfer& command);
     Reply end_transfer(ApplyContext& ctx, const EndTransfer& command);
+    Reply discard_backlog(ApplyContext& ctx, const DiscardBacklog& command);
     Reply start_redrive(ApplyContext& ctx, const StartRedrive& command, UserId starter);
     Reply cancel_redrive(const CancelRedrive& command);
     Reply take_share(ApplyContext& ctx, const TakeShare& command);
@@ -212,7 +226,8 @@ private:
     void follow_in_extras(MessageSeq seq, Stage before, Stage after);
     std::optional<Error> check_batch(const Send& command) const;
     using FullGroups = std::map<uint64_t, SendResult>;  // of one send to a FIFO queue: the refusal of each group
-    SendResult send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry, FullGroups& full_groups);
+    SendResult send_one(ApplyContext& ctx, const Send& command, const SendEntry& entry, const Route* route,
+                        FullGroups& full_groups);
     MessageSeq original_of(const SendEntry& entry, ClusterTime now) const;
     MessageSeq append(ApplyContext& ctx, const SendEntry& entry, int64_t delay_ms, QueueId source);
     std::optional<SendResult> check(const Send& command, const SendEntry& entry) const;
@@ -241,6 +256,11 @@ private:
     BeginReply take_for_redrive(ApplyContext& ctx, const BeginTransfer& command);
     void end_redrive_if_done(ClusterTime now);
     bool sift(ClusterTime now);
+    // deliveries.cc
+    void fan_out(ApplyContext& ctx, MessageSeq seq, const std::vector<Recipient>& recipients);
+    void leave_backlog(ApplyContext& ctx, MessageSeq seq, SubscriptionId subscription);
+    BeginReply begin_delivery(ApplyContext& ctx, const BeginTransfer& command);
+    void end_delivery(ApplyContext& ctx, const EndTransfer& command);
     // queue_restore.cc
     void restore_one(ApplyContext& ctx, const SavedMessage& message, const Label& label);
     Reply admit_page(ApplyContext& ctx, const std::vector<SavedMessage>& messages);

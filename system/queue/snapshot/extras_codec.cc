@@ -22,12 +22,14 @@ enum Part : uint8_t {
     sieve_part,
     shares_part
 };
+static_assert(first_backlogs_part == shares_part + 1);
 
 void write_rules(ByteWriter& out, const Attributes& a) {
     out.u8(a.fifo ? 1 : 0);
     for (const uint8_t value : {a.content_deduplication, a.group_deduplication, a.priority_levels, a.paused})
         out.u8(value);
     out.varint(a.receives_max);
+    if (a.topic) out.u8(1);
 }
 
 void write_numbers(ByteWriter& out, std::initializer_list<uint64_t> numbers) {
@@ -73,7 +75,8 @@ bool read_rules(ByteReader& in, Attributes& a) {
         *value = in.u8();
     }
     a.receives_max = static_cast<uint16_t>(read_at_most(in, UINT16_MAX));
-    return a.has_rules() && check_attributes(a);
+    a.topic = in.left() > 0;
+    return (!a.topic || in.u8() == 1) && a.has_rules() && check_attributes(a);
 }
 
 void read_head(ByteReader& in, QueueExtras& extras) {
@@ -235,7 +238,7 @@ bool ExtrasWriter::write_next(const QueueData& data, ByteWriter out) {
         if (sieve->error) out.u32(*sieve->error);
         return true;
     }
-    if (part_ > shares_part || data.extras->shares.empty()) return false;
+    if (part_ > shares_part || data.extras->shares.empty()) return backlogs_.write_next(data.extras->backlogs, out);
     part_ = shares_part;
     out.u8(part_++);
     for (const RedriveShare& share : data.extras->shares)
@@ -247,6 +250,8 @@ bool read_extra(ByteReader& in, QueueData& data) {
     const uint8_t part = in.u8();
     if ((part <= head_part) == static_cast<bool>(data.extras)) return false;
     if (part == rules_part) return read_rules(in, data.attributes);
+    if (part >= first_backlogs_part)
+        return data.attributes.topic && read_backlogs_item(in, part, data.edit_extras().backlogs);
     if (part != head_part) return read_part(in, part, data.edit_extras());
     read_head(in, data.edit_extras());
     return true;

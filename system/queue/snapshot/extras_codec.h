@@ -3,6 +3,7 @@
 
 #include "system/queue/encoding.h"
 #include "system/queue/messages/queue_state.h"
+#include "system/queue/snapshot/backlogs_codec.h"
 
 namespace quern::queue {
 
@@ -19,6 +20,7 @@ private:
     uint8_t part_ = 0;
     const void* last_ = nullptr;  // the item of this part's map that was written last
     size_t redrives_ = 0;
+    BacklogsWriter backlogs_;
 };
 
 // Reads one such item. Returns false if it is malformed. Whether all fit together is checked after the last one.

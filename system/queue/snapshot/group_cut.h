@@ -21,6 +21,7 @@ public:
     // changed since the last backup make the same page again. A page may be empty.
     Page page(MessageId from) const;
     // Returns the last message that `target` had taken in of this batch of `source`; 0 if it knew of no such batch.
+    // The source of a topic's batch is its subscription.
     MessageSeq arrived(QueueId target, QueueId source, uint64_t batch) const;
     LogIndex index() const { return image_.index; }
     const GroupImage& image() const { return image_; }

@@ -14,8 +14,8 @@ namespace quern::queue {
 class Chores {
 public:
     // Call it after each change of a queue that has extras; with null if the queue is closed or gone.
-    void note(QueueId queue, const QueueExtras* extras) {
-        if (extras == nullptr || !extras->needs_courier()) {
+    void note(QueueId queue, const QueueExtras* extras, bool has_deliveries = false) {
+        if (extras == nullptr || !(has_deliveries || extras->needs_courier())) {
             need_courier_.erase(queue);
         } else if (need_courier_.insert(queue).second) {
             news_.push_back(queue);

@@ -88,7 +88,8 @@ Shared<QueueData> outline_of(const QueueData& queue, MessageSeq end) {
     Shared<QueueData> shared(new QueueData);
     QueueData& outline = shared.edit();
     outline.attributes = queue.attributes;
-    outline.attributes.fifo = false;  // it has no lanes
+    outline.attributes.fifo = false;   // it has no lanes
+    outline.attributes.topic = false;  // nor backlogs
     outline.version = queue.version;
     outline.owner = queue.owner;
     outline.home = queue.home;

@@ -56,7 +56,7 @@ Reply GroupState::Impl::seal(const Command& command) {
     if (!move || move < last_decision(queue->data())) return {Error(ErrorCode::stale_catalogue, "that move is over")};
     if (move == queue->data().move) return {Done{}};
     if (Result<void> movable = check_movable(*queue); !movable) return {std::move(movable.error())};
-    if (!queue->data().move) totals.remove(queue->data().counters);
+    if (!queue->data().move) totals.remove(queue->data().counted());
     queue->set_place(queue->data().home, move);
     chores.note(command.queue, nullptr);
     dropped.push_back(command.queue);

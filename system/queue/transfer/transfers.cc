@@ -70,6 +70,7 @@ void QueueState::open_batch(ApplyContext& ctx, Batch batch) {
 
 Reply QueueState::begin_transfer(ApplyContext& ctx, const BeginTransfer& command) {
     if (command.target == id_) return {Error(ErrorCode::invalid_argument, "a queue cannot be its own target")};
+    if (command.subscription) return {begin_delivery(ctx, command)};
     if (!data_->extras) return {BeginReply{}};
     if (data_->extras->batch &&
         (!PLANTED(batch_begun_again) || data_->extras->batch->of_redrive || command.redrive != 0)) {
@@ -78,15 +79,16 @@ Reply QueueState::begin_transfer(ApplyContext& ctx, const BeginTransfer& command
     return {command.redrive == 0 ? take_dead_letters(ctx, command.target) : take_for_redrive(ctx, command)};
 }
 
-ErrorCode QueueState::obstacle(uint64_t bytes) const {
+ErrorCode QueueState::obstacle(uint64_t bytes, bool may_drop) const {
     if ((data_->attributes.paused & sends_paused) != 0) return ErrorCode::queue_paused;
-    if (PLANTED(transfer_drops_oldest) && can_drop_for(bytes)) return ErrorCode::ok;
+    if ((may_drop || PLANTED(transfer_drops_oldest)) && can_drop_for(bytes)) return ErrorCode::ok;
     const bool gets_in = data_->is_lossless() && data_->counters.live() == 0;
     return full(bytes) && !gets_in ? ErrorCode::queue_full : ErrorCode::ok;
 }
 
 // A queue's maximum message size and its delay are rules for senders, so they do not apply here. From lossless_level on
-// a transfer drops nothing, and an empty queue takes one message of any size, which could else never move.
+// a transfer drops nothing, and an empty queue takes one message of any size, which could else never move. What a
+// topic delivers is delayed, and makes room, as if it were sent.
 Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command) {
     if (!command.source || command.batch == 0 || command.source_name.size() > limits::queue_name_bytes_max ||
         command.entries.size() > limits::batch_entries_max) {
@@ -105,13 +107,14 @@ Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command
     if (!is_sound(command, data_->attributes)) reply.obstacle = ErrorCode::invalid_argument;
     for (size_t i = 0; i < command.entries.size() && reply.obstacle == ErrorCode::ok; ++i) {
         const bool lossless = data_->is_lossless() && !PLANTED(transfer_drops_oldest);
-        const bool fits = make_room(ctx, command.entries[i].content.size(), !lossless);
+        const bool fits = make_room(ctx, command.entries[i].content.size(), !lossless || command.like_sends);
         if (!fits && !(lossless && data_->counters.live() == 0)) {
             reply.obstacle = ErrorCode::queue_full;
             if (PLANTED(full_target_says_taken)) reply.through = command.numbers.back();
             break;
         }
-        append(ctx, command.entries[i], 0, are_dead ? command.source : QueueId{});
+        append(ctx, command.entries[i], command.like_sends ? data_->attributes.delay_ms : 0,
+               are_dead ? command.source : QueueId{});
         reply.through = command.numbers[i];
         extras().dead_letters_taken += are_dead ? 1 : 0;
     }
@@ -122,7 +125,8 @@ Reply QueueState::admit_transfer(ApplyContext& ctx, const AdmitTransfer& command
 }
 
 Reply QueueState::end_transfer(ApplyContext& ctx, const EndTransfer& command) {
-    if (!data_->extras) return {Done{}};
+    if (command.subscription) end_delivery(ctx, command);
+    if (command.subscription || !data_->extras) return {Done{}};
     QueueExtras& own = extras();
     const bool is_present = own.batch && (command.batch == own.batches || PLANTED(late_end_taken));
     if (command.batch != 0 && !is_present) return {Done{}};

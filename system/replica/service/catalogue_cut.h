@@ -31,6 +31,9 @@ public:
         if (catalogue.settings().upkeep.cut == cut && catalogue.time() <= cut) return wire::CutResponse{};
         if (frozen_ == nullptr || cut != at_ || number + 1 < made_ || number > made_ + skipped_max)
             return fail(ErrorCode::not_found, "the leader of group 0 does not have the backup point");
+        if (made_ == 0 && reader_level != 0 && reader_level < evidence_level) {
+            if (Result<void> fits = frozen_->check_without_topics(); !fits) return fail(std::move(fits.error()));
+        }
         if (made_ == 0 && reader_level != 0 && reader_level < lossless_level) {
             if (Result<void> fits = frozen_->leave_out_extensions(); !fits) return fail(std::move(fits.error()));
         }

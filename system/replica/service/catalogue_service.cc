@@ -57,10 +57,13 @@ void CatalogueService::submit(metadata::Command command, Applied applied) {
         return refusals_.add(std::move(applied), Error(ErrorCode::not_leader));
     }
     const size_t bytes = wire::encode_metadata_commands(ClusterTime{}, {command}).size();
-    if (bytes > command_bytes_max) {
+    const auto* restore = std::get_if<metadata::RestoreQueue>(&command.operation);
+    const bool has_subscriptions = restore != nullptr && restore->queue.is_topic();
+    const size_t bytes_max = command_bytes_max + (has_subscriptions ? limits::topic_record_bytes_max : 0);
+    if (bytes > bytes_max) {
         return refusals_.add(std::move(applied),
                              Error(ErrorCode::invalid_argument, "the change is too large for the catalogue",
-                                   command_bytes_max, static_cast<int64_t>(bytes)));
+                                   static_cast<int64_t>(bytes_max), static_cast<int64_t>(bytes)));
     }
     const UserId user = command.principal;
     QUERN_ASSERT(pending_shares_.total() <= pending_shares_.total_max());
@@ -282,12 +285,27 @@ void answer_watch(const metadata::Catalogue& catalogue, const Tuning& tuning, co
     reply.answer = std::move(answer);
 }
 
+// Returns only what names the closing subscriptions.
+metadata::QueuePolicies closing_subscriptions(const metadata::QueueRecord& topic) {
+    metadata::QueuePolicies told;
+    for (const metadata::Subscription& one : topic.policies->subscriptions) {
+        if (one.closed_at) told.subscriptions.push_back({.id = one.id, .closed_at = one.closed_at});
+    }
+    return told;
+}
+
 wire::QueueListAnswer unfinished_queues(const metadata::Catalogue& catalogue, QueueId after, size_t count_max) {
+    // During a restore, a backlog may be empty only because its messages are still to come.
+    const bool restores = catalogue.settings().upkeep.restoring.ms != 0;
+    const std::vector<QueueId> topics = restores ? std::vector<QueueId>() : catalogue.topics_with_closing();
+    std::vector<QueueId> queues;
+    std::ranges::set_union(catalogue.deleting_queues(), catalogue.moving_queues(), std::back_inserter(queues));
     std::vector<QueueId> ids;
-    std::ranges::set_union(catalogue.deleting_queues(), catalogue.moving_queues(), std::back_inserter(ids));
+    std::ranges::set_union(queues, topics, std::back_inserter(ids));
     wire::QueueListAnswer answer;
+    size_t subscriptions = 0;
     for (auto id = std::upper_bound(ids.begin(), ids.end(), after); id != ids.end(); ++id) {
-        answer.more = answer.records.size() == count_max;
+        answer.more = answer.records.size() + subscriptions >= count_max;
         if (answer.more) break;
         const metadata::QueueRecord& record = *catalogue.find_queue(*id);
         metadata::QueueRecord& told = answer.records.emplace_back();
@@ -296,6 +314,8 @@ wire::QueueListAnswer unfinished_queues(const metadata::Catalogue& catalogue, Qu
         told.version = record.version;
         told.state = record.state;
         told.other = record.other;
+        if (std::ranges::binary_search(topics, *id)) told.policies = closing_subscriptions(record);
+        subscriptions += told.policies->subscriptions.size();
     }
     return answer;
 }

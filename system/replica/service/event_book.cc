@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "system/metadata/topics.h"
+
 namespace quern::replica {
 
 namespace {
@@ -10,7 +12,8 @@ namespace {
 using metadata::Event;
 
 std::string name_text(const metadata::QueueName& name) {
-    return name.account == metadata::default_account ? name.name : name.in_full();
+    const metadata::QueueName shown{name.account, std::string(metadata::without_topic_mark(name.name))};
+    return name.account == metadata::default_account ? shown.name : shown.in_full();
 }
 
 std::string grant_text(const metadata::Grant& grant) {
@@ -20,6 +23,9 @@ std::string grant_text(const metadata::Grant& grant) {
         if ((grant.actions & metadata::action_bit(action)) != 0) names.push_back(metadata::action_name(action));
     }
     const std::string& prefix = grant.queue_prefix;
+    if (metadata::is_topic_name(prefix)) {
+        return fmt::format("{} on topic {}", fmt::join(names, " "), prefix.substr(1, prefix.size() - 2));
+    }
     return fmt::format("{}{}", fmt::join(names, " "),
                        prefix.empty()          ? ""
                        : prefix.ends_with('$') ? " on " + prefix.substr(0, prefix.size() - 1)
@@ -35,6 +41,7 @@ struct Describe {
     static Event said(const char* kind, fmt::format_string<Values...> text, Values&&... values) {
         return {{}, kind, fmt::format(text, std::forward<Values>(values)...)};
     }
+    static bool is_topic(const metadata::QueueName& name) { return metadata::is_topic_name(name.name); }
     template <typename Other>
     Event operator()(const Other&) const {
         return {};
@@ -43,16 +50,32 @@ struct Describe {
         return said("cluster_founded", "The cluster was created with {} nodes", c.nodes.size());
     }
     Event operator()(const metadata::CreateQueue& c) const {
+        if (is_topic(c.name)) return said("topic_created", "Topic {} was created", name_text(c.name));
         return said("queue_created", "Queue {} was created", name_text(c.name));
     }
     Event operator()(const metadata::DeleteQueue& c) const {
+        if (is_topic(c.name)) return said("topic_deleted", "Topic {} was deleted", name_text(c.name));
         return said("queue_deleted", "Queue {} was deleted", name_text(c.name));
     }
     Event operator()(const metadata::SetQueueAttributes& c) const {
+        if (is_topic(c.name)) return said("topic_changed", "The settings of topic {} were changed", name_text(c.name));
         return said("queue_changed", "The settings of queue {} were changed", name_text(c.name));
     }
     Event operator()(const metadata::SetQueueOwner& c) const {
+        if (is_topic(c.name)) return said("topic_changed", "Topic {} was given to {}", name_text(c.name), c.user);
         return said("queue_changed", "Queue {} was given to {}", name_text(c.name), c.user);
+    }
+    Event operator()(const metadata::ChangeSubscription& c) const {
+        using Step = metadata::ChangeSubscription::Step;
+        const auto* topic = std::get_if<metadata::QueueRecord>(&reply.result);
+        if (topic == nullptr) return {};
+        const char* what = c.step == Step::subscribe ? "created" : c.step == Step::set ? "changed" : "ended";
+        for (const metadata::Subscription& one : topic->policies->subscriptions) {
+            if (!metadata::is_subject_of(c, one)) continue;
+            return said("subscription_changed", "The subscription of queue {} to topic {} was {}", name_text(one.queue),
+                        name_text(topic->name), what);
+        }
+        return {};
     }
     Event operator()(const metadata::CreateUser& c) const {
         return said("user_created", "User {} was created", c.name);
@@ -111,6 +134,8 @@ struct Describe {
         const auto* queue = std::get_if<metadata::QueueRecord>(&reply.result);
         if (queue == nullptr || !c.moved) return {};
         if (queue->state != metadata::QueueStateKind::active) return partition_removed(*queue);
+        if (queue->is_topic())
+            return said("topic_moved", "Topic {} moved to group {}", name_text(queue->name), queue->group.value);
         return said("queue_moved", "Queue {} moved to group {}", name_text(queue->name), queue->group.value);
     }
     Event operator()(const metadata::ChangeUpkeep& c) const {

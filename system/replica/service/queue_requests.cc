@@ -59,6 +59,7 @@ void QueueService::take(IncomingRequest call, const wire::Forward& request, Cata
     call.body = request.request;
     call.asker = request.header.asker;
     call.accepts_late_deletes = request.header.accepts_late_deletes;
+    call.routes = request.header.routes;
     // Without a token each attempt counts for itself.
     call.first_attempt = !decoded->token.session || (request.header.first_attempt && decoded->first_attempt);
     handle(std::move(call), decoded->operation);
@@ -127,6 +128,13 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
                                    options_.traffic->note_purge({response.time, response.queue, purged, asker});
                                response.body = wire::PurgeResponse{purged, record_version};
                            });
+    }
+    if (const auto* discard = std::get_if<wire::DiscardBacklogRequest>(&operation)) {
+        call.base.token = {};
+        call.base.operation = discard->discard;
+        return submit_call(std::move(call), [](queue::Reply& reply, wire::Response& response) {
+            response.body = wire::PurgeResponse{std::get<queue::PurgeReply>(reply.result).purged};
+        });
     }
     const auto* explain = std::get_if<wire::ExplainRequest>(&operation);
     if (explain != nullptr || std::holds_alternative<wire::QueueStatusRequest>(operation)) {
@@ -232,7 +240,7 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
     const auto fill_sent = [this](queue::Reply& reply, wire::Response& response) {
         std::vector<queue::SendResult>& results = std::get<queue::SendReply>(reply.result).results;
         options_.traffic->note_refused(response.group, response.queue, results);
-        response.body = wire::SendResponse{std::move(results)};
+        response.body = transfers_.send_response(response.queue, std::move(results));
     };
     const queue::Attributes& attributes = *state_.attributes(call.base.queue);
     if (attributes.fifo || wire::has_labels(send)) {
@@ -243,7 +251,7 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
         return queue::delay_of(entry, attributes) >= attributes.retention_ms;
     };
     const bool may_expire_unseen = send.may_expire_unseen && std::ranges::any_of(send.entries, expires_first);
-    call.base.operation = queue::Send{std::move(send.entries), may_expire_unseen};
+    call.base.operation = queue::Send{std::move(send.entries), may_expire_unseen, std::move(call.routes)};
     std::vector<queue::SendEntry>& entries = std::get<queue::Send>(call.base.operation).entries;
     // A send that has taken effect gets its first reply, however little room there is now.
     const auto is_repeated_sdk_call = [&] { return call.base.token.sdk_call && state_.remembers(call.base); };
@@ -270,7 +278,8 @@ void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
         if (!refused) return submit_call(std::move(call), fill_sent);
         options_.traffic->note_refused(replica_->group(), call.base.queue, refused->results);
         answers_.give(call.id,
-                      answers_.without_entry(call.base.queue, wire::SendResponse{std::move(refused->results)}));
+                      answers_.without_entry(call.base.queue,
+                                             transfers_.send_response(call.base.queue, std::move(refused->results))));
     });
 }
 

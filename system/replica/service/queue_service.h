@@ -93,6 +93,7 @@ private:
         bool first_attempt = false;  // nothing else of this request was done, or will be
         Buffer asker;                // see wire::ForwardHeader
         bool accepts_late_deletes = false;
+        std::string routes;
     };
     Instant now() const { return host_.env().clock.now(); }
     std::vector<queue::Reply> apply_commands(const raft::Entry& entry);

@@ -32,13 +32,20 @@ bool changes_nothing(const queue::TakeShare& take, const queue::Redrive& last) {
     return last.id >= take.redrive && !cancels;
 }
 
+// A delivery's courier begins a batch without asking first. That is logged only if there is one to begin.
+bool begins_nothing(const queue::GroupState& state, QueueId topic, const queue::BeginTransfer& begin) {
+    if (!begin.subscription) return false;
+    const queue::TransferWork work = state.transfer_work(topic, begin.subscription);
+    return work.batch != 0 || work.backlog.messages == 0;
+}
+
 }  // namespace
 
 // --- who attends to which queue
 
 void TransferService::note(QueueId queue, const Visit& visit) {
-    forget(queue);
-    visits_.emplace(queue, visit);
+    if (const auto found = visits_.find(queue); found != visits_.end()) due_.erase({found->second.until, queue});
+    visits_[queue] = visit;
     due_.emplace(visit.until, queue);
 }
 
@@ -47,6 +54,7 @@ void TransferService::forget(QueueId queue) {
     if (found == visits_.end()) return;
     due_.erase({found->second.until, queue});
     visits_.erase(found);
+    deliveries_.erase(deliveries_.lower_bound({queue, {}}), deliveries_.lower_bound({queue.next(), {}}));
 }
 
 void TransferService::needs_courier(QueueId queue) {
@@ -57,6 +65,7 @@ void TransferService::needs_courier(QueueId queue) {
 void TransferService::leadership_lost() {
     visits_.clear();
     due_.clear();
+    deliveries_.clear();
 }
 
 void TransferService::take_unattended(std::vector<QueueId>& queues) {
@@ -64,6 +73,10 @@ void TransferService::take_unattended(std::vector<QueueId>& queues) {
     for (size_t n = 0; n < tuning.courier_calls_max && !due_.empty() && due_.begin()->first <= now(); ++n) {
         const QueueId queue = due_.begin()->second;
         const bool has_work = state_.courier_queues().contains(queue);
+        if (const Instant until = has_work ? attended_until(queue) : Instant(); until > now()) {
+            note(queue, {0, until});
+            continue;
+        }
         if (has_work) queues.push_back(queue);
         has_work && !PLANTED(courier_called_once) ? note(queue, {0, now() + tuning.courier_patience}) : forget(queue);
     }
@@ -79,6 +92,51 @@ bool TransferService::attend(QueueId queue, uint64_t courier) {
     return true;
 }
 
+bool TransferService::attend_backlog(const wire::ForwardHeader& header) {
+    if (!visits_.contains(header.queue)) return true;
+    Visit& last = deliveries_[{header.queue, header.subscription}];
+    if (last.courier != 0 && last.courier != header.courier && now() < last.until) return false;
+    last = {header.courier, now() + host_.env().tuning.courier_patience};
+    return true;
+}
+
+// Returns until when each backlog has a courier; zero for a queue.
+Instant TransferService::attended_until(QueueId topic) const {
+    const std::vector<SubscriptionId> backlogs = state_.backlogs_to_deliver(topic);
+    Instant until = backlogs.empty() ? Instant() : Instant::never();
+    for (const SubscriptionId subscription : backlogs) {
+        const auto found = deliveries_.find({topic, subscription});
+        until = std::min(until, found == deliveries_.end() ? Instant() : found->second.until);
+    }
+    return until;
+}
+
+// Returns the backlogs that have no courier, and notes that one is called for each.
+std::vector<SubscriptionId> TransferService::call_for_backlogs(QueueId topic) {
+    if (!visits_.contains(topic)) return {};
+    const Instant time = now();
+    std::vector<SubscriptionId> unattended;
+    for (const SubscriptionId subscription : state_.backlogs_to_deliver(topic)) {
+        Visit& visit = deliveries_[{topic, subscription}];
+        if (time < visit.until) continue;
+        visit = {0, time + host_.env().tuning.courier_patience};
+        unattended.push_back(subscription);
+    }
+    return unattended;
+}
+
+wire::SendResponse TransferService::send_response(QueueId queue, std::vector<queue::SendResult> results) {
+    wire::SendResponse response{std::move(results)};
+    if (!state_.has_queue(queue) || !state_.attributes(queue)->topic) return response;
+    response.unattended = call_for_backlogs(queue);
+    if (std::ranges::count(response.results, ErrorCode::queue_full, &queue::SendResult::error) == 0) return response;
+    const std::vector<queue::BacklogStatus> backlogs = state_.transfers(queue).backlogs;
+    const auto slowest = std::ranges::min_element(
+        backlogs, {}, [](const queue::BacklogStatus& one) { return std::pair(one.first, UINT64_MAX - one.messages); });
+    if (slowest != backlogs.end()) response.slowest = slowest->subscription;
+    return response;
+}
+
 // --- steps
 
 std::optional<Error> TransferService::check(const wire::ForwardHeader& header, const queue::Command& command) {
@@ -86,7 +144,8 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
     const bool of_source = std::holds_alternative<queue::Tick>(command.operation) ||
                            std::holds_alternative<queue::BeginTransfer>(command.operation) ||
                            std::holds_alternative<queue::EndTransfer>(command.operation) ||
-                           std::holds_alternative<queue::NoteShare>(command.operation);
+                           std::holds_alternative<queue::NoteShare>(command.operation) ||
+                           std::holds_alternative<queue::DiscardBacklog>(command.operation);
     const bool takes_share = std::holds_alternative<queue::TakeShare>(command.operation);
     if (admit == nullptr && !of_source && !takes_share)
         return Error(ErrorCode::protocol_error, "that is no step of a transfer");
@@ -101,12 +160,12 @@ std::optional<Error> TransferService::check(const wire::ForwardHeader& header, c
     if (admit != nullptr) {
         // Contents that would be refused stay out of the log. The courier then offers the batch without them.
         if (admit->entries.empty()) return std::nullopt;
-        const ErrorCode obstacle = state_.obstacle(header.queue, admit->entries[0].content.size());
+        const ErrorCode obstacle = state_.obstacle(header.queue, admit->entries[0].content.size(), admit->like_sends);
         return obstacle == ErrorCode::ok ? space_.refusal(header.queue) : Error(obstacle);
     }
     if (std::holds_alternative<queue::EndTransfer>(command.operation) && cuts_.holds_batches())
         return Error(ErrorCode::overloaded, "batches are held until the backup point has passed");
-    if (!attend(header.queue, header.courier))
+    if (!(header.subscription ? attend_backlog(header) : attend(header.queue, header.courier)))
         return Error(ErrorCode::already_exists, "another worker is already moving this queue's messages");
     return std::nullopt;
 }
@@ -122,20 +181,25 @@ void TransferService::handle(uint64_t request, const wire::Forward& forward, Ins
         header.queue, header.record_version, header.principal, {}, std::move(batch.commands[0].operation)};
     if (std::optional<Error> error = check(header, command))
         return answers_.refuse(request, header.queue, std::move(*error));
-    if (std::holds_alternative<queue::Tick>(command.operation)) return show_work(request, header.queue, true);
+    const Source source{header.queue, header.subscription};
+    // A delivery's courier gets the messages only once it has a slot for them, and then begins the batch again.
+    if (std::holds_alternative<queue::Tick>(command.operation)) return show_work(request, source, !header.subscription);
+    const auto* begin = std::get_if<queue::BeginTransfer>(&command.operation);
+    if (begin != nullptr && begins_nothing(state_, header.queue, *begin)) return show_work(request, source, true);
     if (const auto* take = std::get_if<queue::TakeShare>(&command.operation);
         take != nullptr && changes_nothing(*take, state_.transfer_work(header.queue).last_redrive))
-        return show_work(request, header.queue, false);
+        return show_work(request, source, false);
     if (auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation))
         keep_what_fits(state_, header.queue, *admit);
-    const bool with_batch = std::holds_alternative<queue::BeginTransfer>(command.operation);
+    const bool with_batch = begin != nullptr;
     proposals_.submit(std::move(command), forward.request, deadline,
-                      [this, request, queue = header.queue, with_batch](Result<queue::Reply> reply) {
-                          applied(request, queue, with_batch, std::move(reply));
+                      [this, request, source, with_batch](Result<queue::Reply> reply) {
+                          applied(request, source, with_batch, std::move(reply));
                       });
 }
 
-void TransferService::applied(uint64_t request, QueueId queue, bool with_batch, Result<queue::Reply> reply) {
+void TransferService::applied(uint64_t request, Source source, bool with_batch, Result<queue::Reply> reply) {
+    const QueueId queue = source.first;
     const Error* error = reply ? std::get_if<Error>(&reply->result) : &reply.error();
     // That a batch is over is final. With the code's usual outcome the balancer would ask again and again.
     if (reply && error != nullptr && error->code == ErrorCode::cancelled) {
@@ -143,19 +207,24 @@ void TransferService::applied(uint64_t request, QueueId queue, bool with_batch, 
     }
     if (error != nullptr) return answers_.refuse(request, queue, *error);
     const auto* admitted = std::get_if<queue::AdmitReply>(&reply->result);
-    if (admitted == nullptr) return show_work(request, queue, with_batch);
+    if (admitted == nullptr) return show_work(request, source, with_batch);
     wire::Response response = answers_.at_now(queue);
     response.body = wire::TransferResponse{.admitted = *admitted};
     answers_.give(request, std::move(response));
 }
 
-void TransferService::show_work(uint64_t request, QueueId queue, bool with_batch) {
+void TransferService::show_work(uint64_t request, Source source, bool with_batch) {
+    const QueueId queue = source.first;
     if (!state_.has_queue(queue)) return answers_.refuse(request, queue, Error(state_.absence(queue)));
     if (!state_.courier_queues().contains(queue)) forget(queue);
+    queue::TransferWork work = state_.transfer_work(queue, source.second);
+    if (!source.second) work.unattended = call_for_backlogs(queue);
+    if (work.backlog.messages == 0) deliveries_.erase(source);
     wire::Response response = answers_.at_now(queue);
     response.time = answers_.time();
-    response.body = wire::TransferResponse{state_.transfer_work(queue)};
-    std::vector<queue::Delivery> batch = with_batch ? state_.batch(queue) : std::vector<queue::Delivery>();
+    response.body = wire::TransferResponse{std::move(work)};
+    std::vector<queue::Delivery> batch =
+        with_batch ? state_.batch(queue, source.second) : std::vector<queue::Delivery>();
     if (batch.empty() || !askers_.has(request)) return answers_.give(request, std::move(response));
     std::get<wire::TransferResponse>(response.body).errors = state_.errors_of_batch(queue);
     std::vector<BodyRef> bodies;

@@ -3,6 +3,9 @@
 //
 // A queue has one courier at a time, until that is silent for Tuning::courier_patience. This only saves work: two would
 // do no harm. Nor is there a read barrier, since a batch that is over can no longer be taken in for a second time.
+//
+// In a topic each subscription's backlog has a courier of its own. The response to a publish names those that need one,
+// so the topic as a whole is called only for backlogs whose courier has fallen silent.
 #pragma once
 
 #include <map>
@@ -44,8 +47,12 @@ public:
     bool any_needs_courier() const { return !visits_.empty(); }
     // Appends some queues for which a courier has to be called, the new ones first. Each comes again after a while.
     void take_unattended(std::vector<QueueId>& queues);
+    // Makes the response to a send. That to a publish asks its balancer for the couriers that the topic lacks.
+    wire::SendResponse send_response(QueueId queue, std::vector<queue::SendResult> results);
 
-    void list_work(OpenWork& work) const { work.add("queues that need a courier", visits_.size()); }
+    void list_work(OpenWork& work) const {
+        work.add("queues that need a courier", visits_.size() + deliveries_.size());
+    }
 
 private:
     struct Visit {
@@ -54,11 +61,15 @@ private:
     };
     Instant now() const { return host_.env().clock.now(); }
     bool attend(QueueId queue, uint64_t courier);
+    bool attend_backlog(const wire::ForwardHeader& header);
+    Instant attended_until(QueueId topic) const;
+    std::vector<SubscriptionId> call_for_backlogs(QueueId topic);
     void note(QueueId queue, const Visit& visit);
     void forget(QueueId queue);
     std::optional<Error> check(const wire::ForwardHeader& header, const queue::Command& command);
-    void applied(uint64_t request, QueueId queue, bool with_batch, Result<queue::Reply> reply);
-    void show_work(uint64_t request, QueueId queue, bool with_batch);
+    using Source = std::pair<QueueId, SubscriptionId>;  // the subscription is 0 except for a topic's backlog
+    void applied(uint64_t request, Source source, bool with_batch, Result<queue::Reply> reply);
+    void show_work(uint64_t request, Source source, bool with_batch);
 
     GroupHost& host_;
     const queue::GroupState& state_;
@@ -70,6 +81,7 @@ private:
     GroupReplica* replica_ = nullptr;
     std::map<QueueId, Visit> visits_;
     std::set<std::pair<Instant, QueueId>> due_;  // the same by `until`
+    std::map<Source, Visit> deliveries_;         // of the topics in `visits_`
     LifeGuard guard_;
 };
 

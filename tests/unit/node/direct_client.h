@@ -40,6 +40,7 @@ public:
                                 Duration deadline = Duration::seconds(10)) {
         wire::Request request;
         request.queue_name = queue;
+        request.is_topic = metadata::is_topic_name(queue);
         request.token = {session_, ++next_token_, next_token_, expires};
         request.deadline_ms = deadline.to_milliseconds();
         request.operation = std::move(operation);

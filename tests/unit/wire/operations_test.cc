@@ -29,8 +29,9 @@ TEST(Operations, those_that_carry_bodies_count_against_the_balancers_memory) {
 }
 
 TEST(Operations, bulk_data_is_exempt_from_the_catalogue_rate_limit) {
-    EXPECT_EQ(operations_with(trait::unthrottled), (Names{"send", "receive", "delete", "change_visibility", "purge",
-                                                          "peek", "queue_status", "restore_messages"}));
+    EXPECT_EQ(operations_with(trait::unthrottled),
+              (Names{"send", "receive", "delete", "change_visibility", "purge", "peek", "queue_status",
+                     "restore_messages", "discard_backlog"}));
 }
 
 TEST(Operations, those_on_messages_visit_partitions_and_are_not_audited) {

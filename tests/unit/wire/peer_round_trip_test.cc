@@ -226,6 +226,8 @@ TEST(PeerRoundTrip, a_forwarded_request_arrives_unchanged) {
     forward.header = {GroupId(3), QueueId(4), CatalogueVersion(5), CatalogueVersion(6),
                       UserId(7),  8,          asked.head_bytes,    ForwardHeader::Kind::client_request,
                       {}};
+    forward.header.routes = std::string("a\0b", 3);
+    forward.header.subscription = SubscriptionId(9);
     forward.request = asked.body;
     const auto out = decode_forward(samples::frame_of(FrameKind::forward, encode(forward)));
     ASSERT_TRUE(out) << out.error().to_string();
@@ -235,6 +237,8 @@ TEST(PeerRoundTrip, a_forwarded_request_arrives_unchanged) {
     EXPECT_EQ(out->header.authorised_at, CatalogueVersion(6));
     EXPECT_EQ(out->header.principal, UserId(7));
     EXPECT_EQ(out->header.deadline_ms, 8);
+    EXPECT_EQ(out->header.routes, forward.header.routes);
+    EXPECT_EQ(out->header.subscription, SubscriptionId(9));
     EXPECT_EQ(out->request.text(), asked.body.text());
     EXPECT_TRUE(decode_request(out->request, out->header.request_head_bytes));
 }

@@ -29,6 +29,7 @@ TEST(RoundTrip, requests) {
             EXPECT_EQ(decoded->deadline_ms, request.deadline_ms);
             EXPECT_EQ(decoded->begun, request.begun);
             EXPECT_EQ(decoded->first_attempt, request.first_attempt);
+            EXPECT_EQ(decoded->is_topic, request.is_topic);
             EXPECT_EQ(samples::flat(encode(*decoded)), samples::flat(encoded));
         }
     }
@@ -70,6 +71,7 @@ TEST(RoundTrip, a_queue_is_marked_only_for_policies_that_the_second_release_sees
     };
     EXPECT_EQ(state_with({.late_deletes = metadata::LateDeletes::accept}), 0);
     EXPECT_EQ(state_with({.encryption = {metadata::Encryption::Managed::on}}), 0);
+    EXPECT_EQ(state_with({.subscriptions = {{.id = SubscriptionId(7)}}}), 0);
     EXPECT_EQ(state_with({.dead_letter_queue = "dead", .late_deletes = metadata::LateDeletes::accept}), 4);
 }
 

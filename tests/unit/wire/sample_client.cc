@@ -84,6 +84,9 @@ Operation operation(Prng& prng, size_t alternative, Arena& arena) {
         case 29: return RestoreUserRequest{std::make_shared<metadata::RestoreUser>(restored_user(prng))};
         case 30: return RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>(restored_queue(prng))};
         case 31: return RestoreMessagesRequest{bytes(prng)};
+        case 33:
+            return ChangeSubscriptionRequest{std::make_shared<metadata::ChangeSubscription>(subscription_change(prng))};
+        case 34: return DiscardBacklogRequest{{SubscriptionId(prng.next()), MessageSeq(prng.next())}};
         default:
             return CutRequest{static_cast<CutRequest::Step>(prng.below(5)),
                               GroupId(number32(prng)),
@@ -123,6 +126,13 @@ ClusterStatusResponse cluster_status(Prng& prng) {
     return status;
 }
 
+SubscriptionId subscription_id(Prng& prng) { return SubscriptionId(prng.next() | 1); }
+
+queue::BacklogStatus backlog(Prng& prng) {
+    return {subscription_id(prng),   prng.next(),           MessageSeq(prng.next()),
+            MessageSeq(prng.next()), {signed_number(prng)}, code(prng)};
+}
+
 TransferResponse transfer_response(Prng& prng) {
     const queue::TransferWork work{prng.next(),
                                    QueueId(prng.next()),
@@ -135,7 +145,13 @@ TransferResponse transfer_response(Prng& prng) {
                                    prng.chance(1, 2),
                                    text(prng),
                                    QueueId(prng.next()),
-                                   UserId(prng.next())};
+                                   UserId(prng.next()),
+                                   {},
+                                   {},
+                                   backlog(prng),
+                                   list(prng, [](Prng& p) { return static_cast<uint8_t>(p.below(2)); }),
+                                   prng.chance(1, 2),
+                                   list(prng, subscription_id)};
     return {work, list(prng, received), {MessageSeq(prng.next()), code(prng)}};
 }
 
@@ -150,13 +166,16 @@ queue::Transfers transfers(Prng& prng) {
                               ClusterTime{signed_number(p)},
                               code(p)};
     };
-    return {prng.next(), prng.next(), prng.next(), code(prng), list(prng, redrive)};
+    return {prng.next(),         prng.next(), prng.next(), code(prng),
+            list(prng, redrive), prng.next(), prng.next(), list(prng, backlog)};
 }
 
 ResponseBody response_body(Prng& prng, size_t alternative) {
     switch (alternative) {
         case 0: return OkResponse{};
-        case 1: return SendResponse{list(prng, send_result)};
+        case 1:
+            return SendResponse{list(prng, send_result), list(prng, subscription_id), subscription_id(prng),
+                                text(prng)};
         case 2: return ReceiveResponse{list(prng, received)};
         case 3: return DeleteResponse{list(prng, code)};
         case 4: return ChangeVisibilityResponse{list(prng, code)};
@@ -210,6 +229,7 @@ queue::AdmitTransfer admission(Prng& prng, Arena& arena) {
         entry.deduplication = {prng.next(), prng.next()};
         admit.numbers.emplace_back(prng.next());
     }
+    admit.like_sends = prng.chance(1, 2);
     return admit;
 }
 
@@ -228,6 +248,7 @@ Request request(Prng& prng, size_t alternative, Arena& arena) {
     result.operation = operation(prng, alternative, arena);
     if (prng.chance(1, 4)) result.begun = ClusterTime{static_cast<int64_t>(prng.below(100'000))};
     result.first_attempt = prng.chance(1, 2);
+    result.is_topic = prng.chance(1, 2);
     return result;
 }
 
@@ -250,8 +271,11 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
         command.record_version = CatalogueVersion(prng.next());
         command.principal = UserId(prng.next());
         command.token = token(prng);
-        switch (prng.below(16)) {
-            case 0: command.operation = queue::Send{list(prng, [&](Prng& p) { return send_entry(p, arena); })}; break;
+        switch (prng.below(17)) {
+            case 0:
+                command.operation = queue::Send{list(prng, [&](Prng& p) { return send_entry(p, arena); }), false,
+                                                prng.chance(1, 4) ? text(prng) : ""};
+                break;
             case 1:
                 command.operation =
                     queue::Receive{number32(prng), signed_number(prng), prng.next(), {prng.next(), prng.next()}};
@@ -275,15 +299,17 @@ std::vector<queue::Command> commands(Prng& prng, size_t count, Arena& arena) {
                 break;
             case 9: command.operation = queue::DropCopy{}; break;
             case 10:
-                command.operation = queue::BeginTransfer{QueueId(prng.next()), prng.next(), QueueId(prng.next())};
+                command.operation = queue::BeginTransfer{QueueId(prng.next()), prng.next(), QueueId(prng.next()),
+                                                         subscription_id(prng), MessageSeq(prng.next())};
                 break;
             case 11: command.operation = admission(prng, arena); break;
             case 12:
-                command.operation = queue::EndTransfer{prng.next(), MessageSeq(prng.next()), code(prng), prng.next(),
-                                                       prng.chance(1, 2)};
+                command.operation = queue::EndTransfer{prng.next(), MessageSeq(prng.next()), code(prng),
+                                                       prng.next(), prng.chance(1, 2),       subscription_id(prng)};
                 break;
             case 13: command.operation = queue::StartRedrive{text(prng), number32(prng)}; break;
             case 14: command.operation = queue::CancelRedrive{prng.next()}; break;
+            case 15: command.operation = queue::DiscardBacklog{subscription_id(prng), MessageSeq(prng.next())}; break;
             default: command.operation = queue::Tick{}; break;
         }
     }

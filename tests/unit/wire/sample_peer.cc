@@ -45,7 +45,8 @@ static decltype(metadata::Command::operation) command_of_level_3(Prng& prng, siz
         case 30: return metadata::EndPart{QueueId(prng.next()), CatalogueVersion(prng.next())};
         case 31: return upkeep_change(prng);
         case 32: return restored_user(prng);
-        default: return restored_queue(prng);
+        case 33: return restored_queue(prng);
+        default: return subscription_change(prng);
     }
 }
 

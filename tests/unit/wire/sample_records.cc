@@ -18,7 +18,33 @@ QueueAttributes attributes(Prng& prng) {
         *field = static_cast<uint8_t>(prng.next());
     }
     a.receives_max = static_cast<uint16_t>(prng.next());
+    a.topic = prng.chance(1, 2);
     return a;
+}
+
+static metadata::Subscription subscription(Prng& prng) {
+    return {SubscriptionId(prng.next()),
+            CatalogueVersion(prng.next()),
+            CatalogueVersion(prng.next()),
+            {text(prng), text(prng)},
+            prng.chance(1, 2),
+            text(prng),
+            static_cast<metadata::FilterScope>(prng.below(2)),
+            text(prng),
+            text(prng),
+            prng.chance(1, 2),
+            prng.chance(1, 2),
+            text(prng),
+            text(prng),
+            text(prng)};
+}
+
+metadata::ChangeSubscription subscription_change(Prng& prng) {
+    return {static_cast<metadata::ChangeSubscription::Step>(prng.below(4)),
+            subscription(prng),
+            number32(prng),
+            {text(prng), text(prng)},
+            QueueId(prng.next())};
 }
 
 metadata::QueuePolicies policies(Prng& prng) {
@@ -36,7 +62,10 @@ metadata::QueuePolicies policies(Prng& prng) {
             text(prng),
             prng.chance(1, 2),
             {static_cast<metadata::Encryption::Managed>(prng.below(3)), text(prng), number32(prng)},
-            static_cast<metadata::LateDeletes>(prng.below(3))};
+            static_cast<metadata::LateDeletes>(prng.below(3)),
+            1,
+            list(prng, subscription, 2),
+            tags(prng)};
 }
 
 metadata::Grant grant(Prng& prng) {

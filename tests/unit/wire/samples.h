@@ -80,6 +80,7 @@ inline metadata::RestoreUser restored_user(Prng& prng) { return {{signed_number(
 inline metadata::RestoreQueue restored_queue(Prng& prng) {
     return {{signed_number(prng)}, queue_record(prng), text(prng), prng.chance(1, 2)};
 }
+metadata::ChangeSubscription subscription_change(Prng& prng);
 metadata::NodeRecord node_record(Prng& prng);
 metadata::GroupRecord group_record(Prng& prng);
 std::optional<metadata::ClusterRecord> settings(Prng& prng);

@@ -107,7 +107,7 @@ metadata::PlannerInput PlannerSeat::input() {
     std::erase_if(input.groups, [](const metadata::GroupRecord& group) { return group.has_ended(); });
     input.reports = reports(input.nodes);
     input.loads = loads_.loads();
-    input.queues = catalogue.queue_count() + groups_for_parts(catalogue, input.loads);
+    input.queues = catalogue.queue_count() + catalogue.topic_count() + groups_for_parts(catalogue, input.loads);
     for (auto& [id, report] : input.reports) {
         const bool lost = catalogue.find_node(id)->state == metadata::NodeStateKind::lost;
         if (lost && !input.loads.nodes.contains(id)) report.silent_ms = std::max<int64_t>(report.silent_ms, 1);

@@ -82,6 +82,7 @@ struct OperationText {
     Text operator()(const CancelRedrive& cancel) const { return fmt::format("cancel redrive {}", cancel.id); }
     Text operator()(const TakeShare& take) const { return fmt::format("take share of redrive {}", take.redrive); }
     Text operator()(const NoteShare& note) const { return fmt::format("note share of redrive {}", note.redrive); }
+    Text operator()(const DiscardBacklog&) const { return "discard backlog"; }
     Text operator()(const Purge&) const { return "purge"; }
     Text operator()(const DropQueue&) const { return "drop"; }
     Text operator()(const Tick&) const { return "tick"; }

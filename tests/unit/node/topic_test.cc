@@ -1,0 +1,202 @@
+// Topics in whole simulated clusters: what the balancers and the couriers add to the state machine.
+#include "system/metadata/validate.h"
+#include "system/replica/service/queue_service.h"
+#include "tests/unit/node/cluster_fixture.h"
+
+namespace quern::sim {
+namespace {
+
+using Bodies = std::vector<std::string>;
+using SubscriptionStep = metadata::ChangeSubscription::Step;
+
+wire::ChangeSubscriptionRequest subscription_request(SubscriptionStep step, metadata::Subscription subscription) {
+    return {
+        std::make_shared<metadata::ChangeSubscription>(metadata::ChangeSubscription{step, std::move(subscription)})};
+}
+
+struct Topics : ClusterFixture {
+    explicit Topics(const ClusterShape& shape = {}) : ClusterFixture(shape) {}
+    void SetUp() override {
+        ClusterFixture::SetUp();
+        QueueAttributes attributes = metadata::default_topic_attributes();
+        attributes.queue_messages_max = 100;
+        topic = succeed("~orders", wire::CreateQueueRequest{attributes, {}});
+    }
+
+    wire::Response succeed(const std::string& name, wire::Operation operation) {
+        wire::Response response;
+        response.error = Error(ErrorCode::unavailable);
+        response = client.call(name, std::move(operation), Duration::seconds(30)).value_or(response);
+        EXPECT_EQ(response.error.code, ErrorCode::ok) << name << ": " << response.error.to_string();
+        return response;
+    }
+    wire::Response create(const std::string& queue, uint64_t messages_max = 0) {
+        return succeed(queue, wire::CreateQueueRequest{{.queue_messages_max = messages_max}, {}});
+    }
+    void subscribe(const std::string& queue, const std::string& dead_letter_queue = "") {
+        succeed("~orders", subscription_request(SubscriptionStep::subscribe,
+                                                {.queue = {"", queue}, .dead_letter_queue = dead_letter_queue}));
+    }
+    wire::SendResponse publish(std::string_view body) {
+        return std::get<wire::SendResponse>(succeed("~orders", send_request(body)).body);
+    }
+    wire::QueueStatusResponse status() {
+        return std::get<wire::QueueStatusResponse>(succeed("~orders", wire::QueueStatusRequest{}).body);
+    }
+    // Receives and deletes until `count` messages have come, or none comes for a while.
+    Bodies take(const std::string& queue, size_t count, int64_t wait_ms = 10'000) {
+        Bodies bodies;
+        while (bodies.size() < count) {
+            const wire::Response response = succeed(queue, wire::ReceiveRequest{100, wait_ms});
+            wire::DeleteRequest deletion;
+            for (const wire::ReceivedMessage& message : std::get<wire::ReceiveResponse>(response.body).messages) {
+                bodies.emplace_back(message.body());
+                deletion.receipts.push_back(message.receipt);
+            }
+            if (deletion.receipts.empty()) break;
+            succeed(queue, deletion);
+        }
+        return bodies;
+    }
+
+    wire::Response topic;
+};
+
+TEST_F(Topics, a_subscription_gets_what_is_published_while_it_lasts) {
+    create("later");
+    publish("nobody's");
+    subscribe("orders");
+    publish("first");
+    subscribe("later");
+    publish("second");
+    const metadata::Subscription first = status().record.policies->subscriptions.at(0);
+    succeed("~orders", subscription_request(SubscriptionStep::unsubscribe, {.serial = first.serial}));
+    publish("third");
+    EXPECT_EQ(take("orders", 3, 1000), (Bodies{"first", "second"}));
+    EXPECT_EQ(take("later", 3, 1000), (Bodies{"second", "third"}));
+    EXPECT_EQ(status().record.policies->subscriptions.size(), 1U);
+}
+
+TEST_F(Topics, a_full_queue_holds_up_only_itself_until_the_topic_is_full) {
+    create("small", 1);
+    subscribe("orders");
+    subscribe("small");
+    Bodies bodies;
+    for (int i = 0; i < 101; ++i) {
+        EXPECT_EQ(publish(bodies.emplace_back(std::to_string(i))).results.at(0).error, ErrorCode::ok);
+    }
+    EXPECT_EQ(take("orders", 101, 1000), bodies);
+    const wire::SendResponse refused = publish("too many");
+    EXPECT_EQ(refused.results.at(0).error, ErrorCode::queue_full);
+    EXPECT_EQ(refused.slowest_queue, "small");
+    EXPECT_EQ(status().transfers.backlogs.at(0).obstacle, ErrorCode::queue_full);
+    succeed("small", wire::SetAttributesRequest{{}, metadata::attribute_bit("queue_messages_max")});
+    EXPECT_EQ(take("small", 101), bodies);
+}
+
+TEST_F(Topics, a_missing_queue_diverts_waits_or_discards) {
+    subscribe("diverted", "orders");
+    subscribe("waiting", "dead");
+    subscribe("discarded");
+    publish("letter");
+    EXPECT_EQ(take("orders", 1), Bodies{"letter"});
+    const queue::Transfers transfers = status().transfers;
+    EXPECT_EQ(std::tuple(transfers.diverted, transfers.discarded, transfers.leaving), std::tuple(1U, 1U, 1U));
+    create("waiting");
+    EXPECT_EQ(take("waiting", 1), Bodies{"letter"});
+}
+
+TEST_F(Topics, a_queue_that_is_created_again_gets_the_next_messages) {
+    subscribe("orders");
+    publish("old");
+    EXPECT_EQ(take("orders", 1), Bodies{"old"});
+    succeed("orders", wire::DeleteQueueRequest{});
+    create("orders");
+    publish("new");
+    EXPECT_EQ(take("orders", 2, 5000), Bodies{"new"});
+}
+
+TEST_F(Topics, a_closing_subscription_drains_before_it_is_removed) {
+    create("small", 1);
+    subscribe("small");
+    publish("first");
+    publish("second");
+    const metadata::Subscription subscription = status().record.policies->subscriptions.at(0);
+    succeed("~orders", subscription_request(SubscriptionStep::unsubscribe, {.serial = subscription.serial}));
+    world.run_for(Duration::seconds(20));
+    EXPECT_TRUE(status().record.policies->subscriptions.at(0).closed_at);
+    EXPECT_EQ(take("small", 2), (Bodies{"first", "second"}));
+    world.run_for(Duration::seconds(20));
+    EXPECT_TRUE(status().record.policies->subscriptions.empty());
+}
+
+TEST_F(Topics, fifty_concurrent_subscribes_fail_no_publish) {
+    std::vector<std::unique_ptr<DirectClient>> others;
+    for (int i = 0; i < 50; ++i) {
+        others.push_back(std::make_unique<DirectClient>(world, "s" + std::to_string(i), cluster.client_endpoints()[1]));
+        ASSERT_TRUE(others.back()->connect());
+    }
+    std::vector<std::shared_ptr<DirectClient::Call>> calls;
+    for (size_t i = 0; i < others.size(); ++i) {
+        calls.push_back(others[i]->begin(
+            "~orders", subscription_request(SubscriptionStep::subscribe, {.queue = {"", "q" + std::to_string(i)}})));
+        calls.push_back(others[i]->begin("~orders", send_request("x")));
+        world.run_for(Duration::microseconds(500));
+    }
+    world.run_for(Duration::seconds(10));
+    for (const auto& call : calls) {
+        const Error error = call->answer ? call->answer->error : Error(ErrorCode::unavailable);
+        EXPECT_EQ(error.code, ErrorCode::ok) << error.to_string();
+    }
+    EXPECT_EQ(status().counters.sent, 50U);
+}
+
+TEST_F(Topics, steady_deliveries_need_no_catalogue) {
+    subscribe("orders");
+    publish("warms the cache");
+    take("orders", 1);
+    const auto fetches = [this] {
+        uint64_t count = 0;
+        for (Machine* machine : cluster.balancer_machines())
+            count += machine->env().metrics.counter("balancer_catalogue_reads_total").value;
+        return count;
+    };
+    const uint64_t before = fetches();
+    EXPECT_GT(before, 0U);
+    for (int i = 0; i < 100; ++i) {
+        publish("steady");
+        world.run_for(Duration::milliseconds(i));
+    }
+    EXPECT_EQ(take("orders", 100).size(), 100U);
+    EXPECT_EQ(fetches(), before);
+}
+
+struct TopicsInUnreplicatedGroups : Topics {
+    static ClusterShape shape() {
+        ClusterShape shape{.data_groups = 3, .replication = 1};
+        shape.tuning.couriers_max = 4;
+        return shape;
+    }
+    TopicsInUnreplicatedGroups() : Topics(shape()) {}
+};
+
+TEST_F(TopicsInUnreplicatedGroups, a_group_that_is_down_does_not_take_all_slots) {
+    GroupId down;
+    std::string healthy;
+    for (int i = 0; i < 24; ++i) {
+        const std::string name = "q" + std::to_string(i);
+        const GroupId group = create(name).group;
+        if (group != topic.group && !down) down = group;
+        if (group != down) healthy = name;
+        subscribe(name);
+    }
+    leading_machine(down).kill();
+    world.run_for(Duration::seconds(3));
+    for (const char* body : {"first", "second", "third"}) {
+        publish(body);
+        EXPECT_EQ(take(healthy, 1, 1000), Bodies{body});
+    }
+}
+
+}  // namespace
+}  // namespace quern::sim
