@@ -1,6 +1,6 @@
 #include "system/client/answer.h"
 #include "system/client/client.h"
-#include "system/client/send_error.h"
+#include "system/client/topics.h"
 
 namespace quern::client {
 
@@ -9,6 +9,13 @@ namespace {
 Failure wrong_count() {
     return fail(Error(ErrorCode::protocol_error, "the response has the wrong number of results")
                     .with_outcome(Outcome::unknown));
+}
+
+Client::Done<Client::BatchSent> in_words_of_topic(const std::string& topic, Client::Done<Client::BatchSent> done) {
+    return [topic, done = std::move(done)](Result<Client::BatchSent> sent) mutable {
+        if (!sent) return done(fail(topic_error(topic, std::move(sent.error()))));
+        done(std::move(sent));
+    };
 }
 
 }  // namespace
@@ -23,27 +30,26 @@ void Client::send_batch(const std::string& queue, std::vector<OutgoingMessage> m
         send.entries.push_back({message.content.span(), message.body_bytes, message.delay_ms, message.label_bytes});
         contents.append(std::move(message.content));
     }
-    wire::Request request;
-    request.queue_name = queue;
-    request.operation = std::move(send);
+    wire::Request request = request_about(queue, std::move(send));
+    if (request.is_topic) done = in_words_of_topic(queue, std::move(done));
     const size_t count = messages.size();
-    call(
-        std::move(request), std::move(contents),
-        answer_to<wire::SendResponse>(std::move(done),
-                                      [count](wire::Response& response, wire::SendResponse& body) -> Result<BatchSent> {
-                                          if (body.results.size() != count) return wrong_count();
-                                          return BatchSent{response.queue, std::move(body.results)};
-                                      }),
-        options);
+    call(std::move(request), std::move(contents),
+         answer_to<wire::SendResponse>(
+             std::move(done),
+             [count](wire::Response& response, wire::SendResponse& body) -> Result<BatchSent> {
+                 if (body.results.size() != count) return wrong_count();
+                 return BatchSent{response.queue, std::move(body.results), std::move(body.slowest_queue)};
+             }),
+         options);
 }
 
 void Client::send(const std::string& queue, OutgoingMessage message, Done<queue::MessageId> done) {
     std::vector<OutgoingMessage> one;
     one.push_back(std::move(message));
-    send_batch(queue, std::move(one), [done = std::move(done)](Result<BatchSent> sent) mutable {
+    send_batch(queue, std::move(one), [queue, done = std::move(done)](Result<BatchSent> sent) mutable {
         if (!sent) return done(fail(std::move(sent.error())));
         const queue::SendResult& result = sent->results.front();
-        if (result.error != ErrorCode::ok) return done(fail(send_error(result)));
+        if (result.error != ErrorCode::ok) return done(fail(entry_error(queue, result, sent->slowest_queue)));
         done(queue::MessageId{sent->queue, result.seq});
     });
 }

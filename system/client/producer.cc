@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "system/base/planted/planted_bug.h"
-#include "system/client/send_error.h"
+#include "system/client/topics.h"
 
 namespace quern::client {
 
@@ -125,7 +125,7 @@ void Producer::on_answer(Batch batch, Result<Client::BatchSent> sent) {
         if (result.error == ErrorCode::ok) {
             results.emplace_back(queue::MessageId{sent->queue, result.seq});
         } else {
-            results.emplace_back(fail(send_error(result)));
+            results.emplace_back(fail(entry_error(options_.queue, result, sent->slowest_queue)));
         }
     }
     if (metadata::is_fifo_name(options_.queue)) fail_followers(batch, results);

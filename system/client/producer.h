@@ -19,7 +19,7 @@
 namespace quern::client {
 
 struct ProducerOptions {
-    std::string queue;
+    std::string queue;  // or a topic (topics.h)
     // How much may be sent but not answered, gathered messages included.
     size_t messages_max = 10'000;
     size_t bytes_max = 32 * 1024 * 1024;
