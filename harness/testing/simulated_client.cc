@@ -11,6 +11,7 @@ constexpr auto resolve_target = testing::simulated_target;
 }  // namespace quern::api
 
 #define QUERN_SIMULATED_CLIENT
-#include "system/sdk/client.cc"       // NOLINT(bugprone-suspicious-include)
-#include "system/sdk/client_flow.cc"  // NOLINT(bugprone-suspicious-include)
-#include "system/sdk/engine.cc"       // NOLINT(bugprone-suspicious-include)
+#include "system/sdk/client.cc"         // NOLINT(bugprone-suspicious-include)
+#include "system/sdk/client_flow.cc"    // NOLINT(bugprone-suspicious-include)
+#include "system/sdk/client_topics.cc"  // NOLINT(bugprone-suspicious-include)
+#include "system/sdk/engine.cc"         // NOLINT(bugprone-suspicious-include)

@@ -86,6 +86,12 @@ void SimulatedEngine::ask(const std::string& queue, QueueId part, wire::Operatio
     engine_->ask(queue, part, std::move(operation), std::move(relayed));
 }
 
+void SimulatedEngine::ask(wire::Request request, Done<wire::Response> done) {
+    Done<wire::Response> relayed = relay(std::move(done));
+    const Unmanaged unmanaged;
+    engine_->ask(std::move(request), std::move(relayed));
+}
+
 // --- sending --------------------------------------------------------------------------------------------
 
 consumer::EventEntry SimulatedEngine::name_outgoing(const std::string& queue, const client::OutgoingMessage& message) {

@@ -26,6 +26,7 @@ public:
 
     // See sdk::Engine.
     void ask(const std::string& queue, QueueId part, wire::Operation operation, Done<wire::Response> done);
+    void ask(wire::Request request, Done<wire::Response> done);
     static Result<void> check(const client::OutgoingMessage& message) { return sdk::Engine::check(message); }
     void send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done);
     void send_batch(const std::string& queue, std::vector<client::OutgoingMessage> messages, Done<BatchSent> done);

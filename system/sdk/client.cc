@@ -1,9 +1,9 @@
 #include "system/sdk/client.h"
-#include "system/client/send_error.h"
 
 #include <algorithm>
 #include <map>
 
+#include "system/client/topics.h"
 #include "system/metadata/validate.h"
 #include "system/sdk/client_impl.h"
 #include "system/sdk/target.h"
@@ -43,8 +43,6 @@ quern::Result<std::shared_ptr<Background>> start_background(const Options& optio
     return background;
 }
 
-using TraceSource = std::function<TraceContext()>;
-
 void add_trace(const TraceSource& source, wire::AttributeList& list) {
     const auto has = [&list](const char* name) {
         return std::ranges::count(list, name, &wire::MessageAttribute::name) > 0;
@@ -61,13 +59,11 @@ void add_trace(const TraceSource& source, wire::AttributeList& list) {
 }
 
 // Fails for a message that no queue would take.
-quern::Result<client::OutgoingMessage> outgoing(std::string_view body, const SendOptions& options,
-                                                const TraceSource& trace) {
-    wire::AttributeList list;
-    for (const Attribute& one : options.attributes)
-        list.push_back({.name = one.name, .type = one.type, .value = one.value});
-    add_trace(trace, list);
-    const quern::Result<std::string> attributes = wire::encode_user_attributes(std::move(list));
+quern::Result<client::OutgoingMessage> outgoing(const std::string& queue, std::string_view body,
+                                                const SendOptions& options, const TraceSource& trace) {
+    if (const quern::Result<void> plain = client::check_not_topic(queue); !plain) return fail(plain.error());
+    const quern::Result<std::string> attributes =
+        wire::encode_user_attributes(traced_attributes(options.attributes, trace));
     if (!attributes) return fail(attributes.error());
     client::OutgoingMessage message = client::OutgoingMessage::of(
         body, {options.group, options.deduplication_id, options.priority, options.sender}, *attributes);
@@ -81,6 +77,14 @@ Error never_received() {
 }
 
 }  // namespace
+
+wire::AttributeList traced_attributes(const std::vector<Attribute>& own, const TraceSource& source) {
+    wire::AttributeList list;
+    list.reserve(own.size());
+    for (const Attribute& one : own) list.push_back({.name = one.name, .type = one.type, .value = one.value});
+    add_trace(source, list);
+    return list;
+}
 
 // --- the parts of a client ------------------------------------------------------------------------------
 
@@ -175,14 +179,18 @@ Result<Done> Client::create_queue(const std::string& queue, const QueueOptions& 
     return impl_->wait<Done>([&](Callback<Done> callback) { create_queue(queue, options, std::move(callback)); });
 }
 
+void Client::Impl::send(const std::string& queue, quern::Result<client::OutgoingMessage> message,
+                        Callback<std::string> callback) const {
+    start(std::move(callback),
+          [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
+              if (!message) return done(to_api(message.error()));
+              engine.send(queue, std::move(*message), answer_to(std::move(done), queue::message_id_to_text));
+          });
+}
+
 void Client::send(const std::string& queue, std::string_view body, const SendOptions& options,
                   Callback<std::string> callback) {
-    quern::Result<client::OutgoingMessage> message = outgoing(body, options, impl_->trace_context);
-    impl_->start(std::move(callback),
-                 [queue, message = std::move(message)](Engine& engine, Completion<std::string> done) mutable {
-                     if (!message) return done(to_api(message.error()));
-                     engine.send(queue, std::move(*message), answer_to(std::move(done), queue::message_id_to_text));
-                 });
+    impl_->send(queue, outgoing(queue, body, options, impl_->trace_context), std::move(callback));
 }
 
 void Client::send(const std::string& queue, std::string_view body, Callback<std::string> callback) {
@@ -208,16 +216,18 @@ struct SendingAll {
     size_t next = 0;                             // the first message that was not looked at yet
     std::map<std::string, Error> failed_groups;  // FIFO: the error for the remaining messages of each
     std::vector<size_t> places;                  // of the messages in the current request
+    std::vector<std::string> groups;             // likewise
 
     // Returns the messages of the next request. It ends before one that no queue would take.
-    std::vector<client::OutgoingMessage> next_request(const MessageAt& message_at, const TraceSource& trace) {
+    std::vector<client::OutgoingMessage> next_request(const MessageAt& message_at) {
         std::vector<client::OutgoingMessage> messages;
         places.clear();
+        groups.clear();
         for (size_t bytes = 0; next < sent.size() && messages.size() < limits::batch_entries_max; ++next) {
-            const auto [body, options] = message_at(next);
-            quern::Result<client::OutgoingMessage> message = outgoing(body, options, trace);
+            quern::Result<client::OutgoingMessage> message = message_at(next);
             if (!message && !messages.empty()) break;
-            const auto failed = failed_groups.find(options.group);
+            std::string group(message ? queue::decode_label(message->content.span(), message->label_bytes)->group : "");
+            const auto failed = failed_groups.find(group);
             if (!message || failed != failed_groups.end()) {
                 sent[next] = message ? failed->second : to_api(message.error());
                 continue;
@@ -225,6 +235,7 @@ struct SendingAll {
             bytes += message->content.size();
             if (bytes > limits::batch_bytes_max) break;
             places.push_back(next);
+            groups.push_back(std::move(group));
             messages.push_back(std::move(*message));
         }
         return messages;
@@ -236,13 +247,13 @@ struct SendingAll {
     }
 };
 
-Sent results_of(const client::Client::BatchSent& batch) {
+Sent results_of(const std::string& queue, const client::Client::BatchSent& batch) {
     Sent sent;
     for (const queue::SendResult& result : batch.results) {
         if (result.error == ErrorCode::ok) {
             sent.emplace_back(queue::message_id_to_text({batch.queue, result.seq}));
         } else {
-            sent.emplace_back(to_api(client::send_error(result)));
+            sent.emplace_back(to_api(client::entry_error(queue, result, batch.slowest_queue)));
         }
     }
     return sent;
@@ -256,30 +267,32 @@ Sent Client::send_all(const std::string& queue, const std::vector<std::string>& 
             "only the first message with a deduplication id would be stored; use send_each() to give each its own id";
         return Sent(bodies.size(), to_api(quern::Error(ErrorCode::invalid_argument, why)));
     }
-    return impl_->send_all(queue, bodies.size(), [&](size_t i) { return MessageAt::result_type(bodies[i], options); });
+    return impl_->send_all(queue, bodies.size(),
+                           [&](size_t i) { return outgoing(queue, bodies[i], options, impl_->trace_context); });
 }
 
 Sent Client::send_each(const std::string& queue, const std::vector<Outgoing>& messages) {
-    return impl_->send_all(queue, messages.size(),
-                           [&](size_t i) { return MessageAt::result_type(messages[i].body, messages[i].options); });
+    return impl_->send_all(queue, messages.size(), [&](size_t i) {
+        return outgoing(queue, messages[i].body, messages[i].options, impl_->trace_context);
+    });
 }
 
 Sent Client::Impl::send_all(const std::string& queue, size_t count, const MessageAt& message_at) const {
     SendingAll all;
     all.sent.resize(count, std::string());
     for (;;) {
-        std::vector<client::OutgoingMessage> messages = all.next_request(message_at, trace_context);
+        std::vector<client::OutgoingMessage> messages = all.next_request(message_at);
         if (messages.empty()) return std::move(all.sent);
         Result<Sent> answer = wait<Sent>([&](Callback<Sent> callback) {
             start(std::move(callback), [queue, messages = std::move(messages)](Engine& engine, Completion<Sent> done) {
-                engine.send_batch(queue, messages, answer_to(std::move(done), results_of));
+                engine.send_batch(queue, messages, answer_to(std::move(done), std::bind_front(results_of, queue)));
             });
         });
         for (size_t i = 0; i < all.places.size(); ++i) {
             Result<std::string>& result = all.sent[all.places[i]];
             result = answer ? std::move((*answer)[i]) : Result<std::string>(answer.error());
             if (!result && result.error().retryable && metadata::is_fifo_name(queue))
-                all.fail_group(message_at(all.places[i]).second.group, result.error());
+                all.fail_group(all.groups[i], result.error());
         }
         if (answer) continue;
         Error error = answer.error();

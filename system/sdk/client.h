@@ -5,9 +5,9 @@
 //     if (!sent) std::cerr << sent.error().text << '\n';
 //
 // A call that succeeded is kept by a majority of the cluster's disks. One that failed says whether it took effect.
-// Every call but send_all() and send_each() has a second form, which returns at once and gives the result to a
-// callback. Callbacks run in the client's own thread, one after another, exactly once. They may call the forms with
-// callbacks; a form that waits fails there. They must not let exceptions out.
+// Every call but send_all(), send_each() and publish_each() has a second form, which returns at once and gives the
+// result to a callback. Callbacks run in the client's own thread, one after another, exactly once. They may call the
+// forms with callbacks; a form that waits fails there. They must not let exceptions out.
 #pragma once
 
 #include <chrono>
@@ -185,6 +185,39 @@ struct Redrive {
     std::string obstacle;  // the code of the error for which it waits, or has failed; empty: none
 };
 
+// A topic whose name ends in .fifo keeps the order of each group, and deduplicates.
+struct TopicOptions {
+    std::uint64_t message_bytes_max = 256 * 1024;
+    // Limit the messages that some subscribed queue has yet to get. Beyond that, publishes fail with "queue_full".
+    std::uint64_t messages_max = 100000;           // 0: any number
+    std::uint64_t bytes_max = 1024 * 1024 * 1024;  // 0: any number
+    bool content_deduplication = false;            // as for a queue
+    bool deduplication_in_group = false;           // as for a queue
+};
+
+enum class FilterScope { attributes, body };
+
+// Says which messages of a topic a subscribed queue gets, and in what form.
+struct DeliveryOptions {
+    std::string filter{};  // an SNS filter policy, such as {"event": ["paid"]}; empty: all messages
+    FilterScope filter_scope = FilterScope::attributes;
+    bool raw = true;                  // false: each message is wrapped in the JSON envelope of SNS
+    std::string dead_letter_queue{};  // gets the messages if the queue is missing or forbids them
+};
+
+struct PublishOptions {
+    std::vector<Attribute> attributes{};  // also of the type "String.Array"; up to 10 for a raw subscription
+    std::string subject{};                // only an envelope carries it
+    std::string group{};                  // these three are as in SendOptions
+    std::string deduplication_id{};
+    std::string sender{};
+};
+
+struct Publication {
+    std::string body;
+    PublishOptions options{};
+};
+
 // A message that was received, and the right to finish it. If it is dropped unfinished (by an exception, or because the
 // program ends), it comes again when its lease ends. So give queues a short `visibility`; long work renews its lease.
 struct Message {
@@ -300,6 +333,33 @@ public:
     // Returns the queue's last ten redrives, the oldest first.
     Result<std::vector<Redrive>> redrives(const std::string& queue);
     void redrives(const std::string& queue, Callback<std::vector<Redrive>> callback);
+
+    // Creates a topic, as create_queue() does a queue. The two may have the same name. Errors about topics have the
+    // codes of queues, such as "queue_does_not_exist".
+    Result<Done> create_topic(const std::string& topic, const TopicOptions& options = {});
+    void create_topic(const std::string& topic, const TopicOptions& options, Callback<Done> callback);
+    // Deletes a topic with its subscriptions and the messages that it has not delivered. The queues stay.
+    Result<Done> delete_topic(const std::string& topic);
+    void delete_topic(const std::string& topic, Callback<Done> callback);
+    // Returns the names of the account's topics that begin with the prefix, sorted.
+    Result<std::vector<std::string>> list_topics(const std::string& prefix = "");
+    void list_topics(const std::string& prefix, Callback<std::vector<std::string>> callback);
+    // Makes the queue get the messages that are published from now on. If it is subscribed already, it gets all of
+    // these options. The queue is in the topic's account and region, unless its name says otherwise: "ACCOUNT:NAME".
+    Result<Done> subscribe_queue(const std::string& topic, const std::string& queue,
+                                 const DeliveryOptions& options = {});
+    void subscribe_queue(const std::string& topic, const std::string& queue, const DeliveryOptions& options,
+                         Callback<Done> callback);
+    // Ends that. The queue still gets what was published before. Also succeeds if it is not subscribed.
+    Result<Done> unsubscribe_queue(const std::string& topic, const std::string& queue);
+    void unsubscribe_queue(const std::string& topic, const std::string& queue, Callback<Done> callback);
+    // Publishes a message and returns its id. Each subscribed queue whose filter matches then gets it once. Requests
+    // are shared and limited as for send(). The error of a full topic names the slowest subscription.
+    Result<std::string> publish(const std::string& topic, std::string_view body, const PublishOptions& options = {});
+    void publish(const std::string& topic, std::string_view body, const PublishOptions& options,
+                 Callback<std::string> callback);
+    // Publishes any number of messages, as send_each() sends them.
+    std::vector<Result<std::string>> publish_each(const std::string& topic, const std::vector<Publication>& messages);
 
 private:
     struct Impl;

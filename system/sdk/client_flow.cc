@@ -13,7 +13,7 @@ auto body_to(Completion<T> done, Make make) {
         if (!response) return done(to_api(response.error()));
         const Body* body = std::get_if<Body>(&response->body);
         if (body != nullptr) return done(make(*body));
-        done(to_api(quern::Error(ErrorCode::protocol_error, "the cluster's response is for a different operation")));
+        done(other_operation());
     };
 }
 

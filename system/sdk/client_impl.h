@@ -7,6 +7,7 @@
 #include "system/sdk/completion.h"
 #include "system/sdk/engine.h"
 #include "system/sdk/target.h"
+#include "system/wire/message_attributes.h"
 
 namespace quern::api {
 
@@ -30,6 +31,10 @@ inline Error to_api(const quern::Error& error) {
             error_info(error.code).retryable};
 }
 
+inline Error other_operation() {
+    return to_api(quern::Error(ErrorCode::protocol_error, "the cluster's response is for a different operation"));
+}
+
 // Returns a callback that passes the engine's result on, translated by `make`.
 template <typename T, typename Make>
 auto answer_to(Completion<T> done, Make make) {
@@ -46,8 +51,12 @@ inline auto success_to(Completion<Done> done) {
     };
 }
 
-// Returns the body and the options of one of several messages.
-using MessageAt = std::function<std::pair<std::string_view, const SendOptions&>(size_t)>;
+using TraceSource = std::function<TraceContext()>;
+// Returns a message's own attributes, and those of the trace if there is room for them.
+wire::AttributeList traced_attributes(const std::vector<Attribute>& own, const TraceSource& source);
+
+// Makes one of several messages. Fails for one that no queue or topic would take.
+using MessageAt = std::function<quern::Result<client::OutgoingMessage>(size_t)>;
 
 struct Client::Impl {
     explicit Impl(const Options& options);
@@ -77,6 +86,12 @@ struct Client::Impl {
         });
     }
 
+    void order(wire::Request request, Callback<Done> callback) const {
+        start(std::move(callback), [request = std::move(request)](Engine& engine, Completion<Done> done) {
+            engine.ask(request, success_to(std::move(done)));
+        });
+    }
+
     // Calls `begin(callback)` and waits for the result.
     template <typename T, typename Begin>
     Result<T> wait(Begin begin) const {
@@ -90,6 +105,9 @@ struct Client::Impl {
         return answer->wait();
     }
 
+    // For these two, `queue` may be the name of a topic (client/topics.h).
+    void send(const std::string& queue, quern::Result<client::OutgoingMessage> message,
+              Callback<std::string> callback) const;
     std::vector<Result<std::string>> send_all(const std::string& queue, size_t count,
                                               const MessageAt& message_at) const;
 

@@ -1,5 +1,6 @@
 #include "system/sdk/engine.h"
 
+#include "system/client/topics.h"
 #include "system/metadata/validate.h"
 #include "system/wire/last_error_text.h"
 
@@ -21,10 +22,17 @@ void Engine::ask(const std::string& queue, QueueId part, wire::Operation operati
     request.queue = part;
     request.queue_name = queue;
     request.operation = std::move(operation);
-    client_.call(std::move(request), [done = std::move(done)](Result<wire::Response> response) mutable {
-        if (response && response->error.code != ErrorCode::ok) return done(fail(std::move(response->error)));
-        done(std::move(response));
-    });
+    ask(std::move(request), std::move(done));
+}
+
+void Engine::ask(wire::Request request, Done<wire::Response> done) {
+    auto respond = [topic = request.is_topic ? request.queue_name : "",
+                    done = std::move(done)](Result<wire::Response> response) mutable {
+        if (response && response->error.code == ErrorCode::ok) return done(std::move(response));
+        Error error = std::move(response ? response->error : response.error());
+        done(fail(topic.empty() ? std::move(error) : client::topic_error(topic, std::move(error))));
+    };
+    client_.call(std::move(request), std::move(respond));
 }
 
 // --- sending ------------------------------------------------------------------------------------------
@@ -52,7 +60,8 @@ void Engine::send(const std::string& queue, client::OutgoingMessage message, Don
     // Without a group, or with a wrong sender, a whole request would be refused, and would have to be sent again.
     const queue::Label label = *queue::decode_label(message.content.span(), message.label_bytes);
     if (metadata::is_fifo_name(queue) && label.group.empty()) {
-        return done(fail(ErrorCode::invalid_argument, "a message to a FIFO queue needs a group"));
+        return done(fail(ErrorCode::invalid_argument,
+                         std::string("a message to a FIFO ") + client::kind_of(queue) + " needs a group"));
     }
     const std::pair key(queue, std::string(label.sender));
     client::Producer& producer = producers_.try_emplace(key, client_, options).first->second;

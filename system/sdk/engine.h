@@ -35,9 +35,12 @@ public:
 
     // Makes any request, to the queue or to one of its parts. The cluster's error comes as the result's.
     void ask(const std::string& queue, QueueId part, wire::Operation operation, Done<wire::Response> done);
+    // Does the same for a request that may be about a topic.
+    void ask(wire::Request request, Done<wire::Response> done);
     // Refuses a message that no queue would take.
     static Result<void> check(const client::OutgoingMessage& message);
-    // Sends the message together with others that are sent to the queue in the same turn of the loop.
+    // Sends the message together with others that are sent to the queue in the same turn of the loop. With the name of
+    // a topic (client/topics.h), this and send_batch() publish.
     void send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done);
     // Sends messages in one request, in this order. They must fit into limits::batch_entries_max and batch_bytes_max.
     void send_batch(const std::string& queue, std::vector<client::OutgoingMessage> messages,
