@@ -47,7 +47,7 @@ set(queues_file attribute_errors attribute_options policy_document queues_apply 
 list(TRANSFORM queues_file REPLACE ".+" queue/\\0.cc)
 list(APPEND queues_file command.cc)
 list(TRANSFORM queues_file PREPEND system/cli/ OUTPUT_VARIABLE sources)
-quern_library(queues_file SOURCES ${sources} DEPS os sqs TOOL)
+quern_library(queues_file SOURCES ${sources} DEPS os sqs topic TOOL)
 quern_library(cli system/cli system/s3 EXCEPT job main.cc ${queues_file} DEPS queues_file cli_job sdk files commit
               LIBS EXPAT::EXPAT ${CMAKE_DL_LIBS} TOOL)
 add_executable(quern cli/main.cc)

@@ -20,7 +20,8 @@ public:
     // Adds a command below `parent`. `examples` are lines that --help shows.
     CLI::App* add(CLI::App& parent, const std::string& name, const std::string& description,
                   const std::string& examples);
-    // The action gets queue names where the command line has URLs or ARNs (queue/queue_arguments.cc).
+    // The action gets queue names where the command line has URLs or ARNs (queue/queue_arguments.cc). For the argument
+    // `topic` it gets the name that requests use (client/topics.h).
     void run(CLI::App* command, Action action);
     const Action& chosen() const { return chosen_; }
 
@@ -44,6 +45,9 @@ void add_policy_command(CLI::App& group, Commands& commands);
 void add_redrive_commands(CLI::App& app, Commands& commands);
 void add_errors_command(CLI::App& app, Commands& commands);
 void add_send_command(CLI::App& app, Commands& commands);
+void add_publish_command(CLI::App& app, Commands& commands);
+void add_topic_commands(CLI::App& app, Commands& commands);
+void add_subscription_commands(CLI::App& group, Commands& commands);
 void add_receive_commands(CLI::App& app, Commands& commands);
 void add_user_commands(CLI::App& app, Commands& commands);
 void add_cluster_commands(CLI::App& app, Commands& commands);

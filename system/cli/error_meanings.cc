@@ -22,22 +22,22 @@ std::string_view meaning_of(ErrorCode code) {
         case data_version_unknown: return "The data was written by another version of Quern.";
         case not_supported: return "The operation is not supported on this machine or by this version.";
         case queue_does_not_exist:
-            return "No queue has that name in this account and region, or you are not allowed to see it.";
-        case queue_already_exists: return "A queue with that name already exists with different attributes.";
+            return "No queue or topic has that name in this account and region, or you are not allowed to see it.";
+        case queue_already_exists: return "A queue or topic with that name already exists with different attributes.";
         case invalid_name: return "The name is empty, too long, or has a character that is not allowed.";
         case invalid_attribute: return "An attribute is out of range or does not apply to this type of queue.";
         case invalid_argument: return "A value in the request is not allowed.";
         case message_too_large: return "Body and attributes together exceed the queue's maximum.";
         case batch_too_large: return "The request has too many entries or bytes.";
         case batch_empty: return "The request has no entries.";
-        case queue_full: return "The queue has reached its message or byte limit.";
+        case queue_full: return "The queue, or the topic's backlog, has reached its message or byte limit.";
         case over_limit: return "A limit on leased messages, queues, users or another resource was reached.";
         case receipt_invalid: return "This cluster did not issue that receipt for this queue.";
         case receipt_stale: return "The lease has expired, or the message is gone.";
         case insufficient_storage:
             return "The nodes do not have enough disk space or memory for more messages from this user.";
         case session_expired: return "The cluster no longer knows whether it applied this request.";
-        case queue_paused: return "Sends to the queue are paused.";
+        case queue_paused: return "Sends to the queue, or publishes to the topic, are paused.";
         case queue_changed: return "The queue was changed after you read it.";
         case unauthenticated: return "The access key is unknown, or the secret is wrong.";
         case access_denied: return "The user's grants or the queue's policy do not allow this.";

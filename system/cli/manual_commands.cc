@@ -141,6 +141,7 @@ std::vector<std::string> option_names(const CLI::App& command) {
 void arrange_help(CLI::App& app) {
     constexpr std::pair<const char*, const char*> groups[] = {
         {"Queue and message commands", "queue send receive peek delete visibility redrive"},
+        {"Topic commands", "topic publish"},
         {"Monitoring commands", "explain top events consumers alerts console disk doctor"},
         {"Administration commands", "user cluster backup upgrade certificate init"},
         {"Development commands", "bench dev"},

@@ -79,7 +79,8 @@ const CLI::App& deepest_command(const CLI::App& app) {
 // Says how to send a message of several words, of which `surplus` are those after the first. Returns nothing if that
 // is not the mistake.
 std::string advice_on_quotes(const CLI::App& command, const std::vector<std::string>& surplus) {
-    if (command.get_name() != "send" || command.get_option("body")->empty()) return {};
+    const std::string& verb = command.get_name();
+    if ((verb != "send" && verb != "publish") || command.get_option("body")->empty()) return {};
     std::string message = command.get_option("body")->as<std::string>();
     for (const std::string& word : surplus) {
         if (word.starts_with('-')) return {};
@@ -87,8 +88,9 @@ std::string advice_on_quotes(const CLI::App& command, const std::vector<std::str
     }
     if (message.find('\'') != std::string::npos || printable(message) != message)
         return "a message of several words needs quotes";
-    return "a message of several words needs quotes: quern send " +
-           printable(command.get_option("queue")->as<std::string>()) + " '" + printable(message) + "'";
+    return "a message of several words needs quotes: quern " + verb + " " +
+           printable(command.get_option(verb == "send" ? "queue" : "topic")->as<std::string>()) + " '" +
+           printable(message) + "'";
 }
 
 // True if CLI11 has read this one of the `arguments` as an option.
@@ -158,6 +160,8 @@ int run(int argc, char** argv) {
     add_send_command(app, commands);
     add_receive_commands(app, commands);
     add_redrive_commands(app, commands);
+    add_topic_commands(app, commands);
+    add_publish_command(app, commands);
     add_explain_command(app, commands);
     add_watch_commands(app, commands);
     add_console_command(app, commands);

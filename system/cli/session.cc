@@ -11,12 +11,14 @@ Result<wire::Response> ask_and_wait(os::OsEnv& os, client::Client& client, wire:
                                     const client::CallOptions& options, Callback<bool()> interrupted) {
     // Shared with the callback, which may run after an interrupted wait.
     auto answer = std::make_shared<std::optional<Result<wire::Response>>>();
+    const std::string topic = request.is_topic ? request.queue_name : "";
     client.call(
         std::move(request), [answer](Result<wire::Response> response) { *answer = std::move(response); }, options);
     os.run_until([&] { return answer->has_value() || interrupted(); }, Instant::never());
     if (!answer->has_value()) return fail(ErrorCode::cancelled, "interrupted");
     Result<wire::Response>& response = **answer;
-    if (response && response->error.code != ErrorCode::ok) return fail(std::move(response->error));
+    if (response && response->error.code != ErrorCode::ok) response = fail(Error(response->error));
+    if (!response && !topic.empty()) return fail(client::topic_error(topic, std::move(response.error())));
     return std::move(response);
 }
 

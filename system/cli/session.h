@@ -6,6 +6,7 @@
 
 #include "system/cli/options.h"
 #include "system/client/client.h"
+#include "system/client/topics.h"
 #include "system/os/os_env.h"
 #include "system/os/process/signals.h"
 
@@ -70,13 +71,10 @@ private:
     std::unique_ptr<os::StopSignals> signals_;
 };
 
-// Makes a request for an operation on the queue of that name.
+// Makes a request for an operation on the queue or topic of that name (client/topics.h).
 template <typename Operation>
 wire::Request on_queue(const std::string& queue_name, Operation operation) {
-    wire::Request request;
-    request.queue_name = queue_name;
-    request.operation = std::move(operation);
-    return request;
+    return client::request_about(queue_name, std::move(operation));
 }
 
 template <typename Body>

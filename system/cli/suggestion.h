@@ -10,6 +10,7 @@
 namespace quern::cli {
 
 constexpr const char* fifo_advice = "a name that ends in .fifo makes a FIFO queue";
+constexpr const char* fifo_topic_advice = "a name that ends in .fifo makes a FIFO topic";
 
 inline std::string bare_letters(std::string_view name) {
     std::string letters = to_lower_ascii(name.substr(0, compared_word_bytes_max));

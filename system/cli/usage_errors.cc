@@ -21,12 +21,13 @@ std::vector<std::string> names_below(const std::string& path, const std::vector<
 }
 
 // A command of another group may do something else altogether, so only its very name is a reason to suggest it. Within
-// a group that is done only for the message commands, which people look for under `quern queue`.
+// a group that is done only for the message commands, which people look for under `quern queue` or `quern topic`.
 std::vector<std::string> commands_like(const std::string& word, const std::string& path,
                                        const std::vector<std::string>& all_paths) {
     std::vector<std::string> found;
     for (const std::string& one : all_paths) {
-        if (path == "quern" ? last_word_of(one) == word : path == "quern queue" && one == "quern " + word)
+        const bool is_message_command = path == "quern queue" || (path == "quern topic" && word == "publish");
+        if (path == "quern" ? last_word_of(one) == word : is_message_command && one == "quern " + word)
             found.push_back(one);
     }
     const std::string nearby = likely_meant(word, names_below(path, all_paths));
@@ -54,9 +55,12 @@ std::string unknown_option(const std::string& word, const std::string& path, con
     const std::string unknown = fmt::format("unknown option '{}'", printable(name, 60));
     if (path.starts_with("quern queue ") && bare_letters(name).starts_with("fifo"))
         return fmt::format("{}: {}, as in `quern queue create orders.fifo`", unknown, fifo_advice);
+    if (path.starts_with("quern topic ") && bare_letters(name).starts_with("fifo"))
+        return unknown + ": " + fifo_topic_advice;
     if (const std::string meant = likely_meant(name, options); !meant.empty())
         return fmt::format("{} (did you mean {}?)", unknown, meant);
-    return path == "quern send" ? unknown + "; put -- before a message that begins with -" : unknown;
+    return path == "quern send" || path == "quern publish" ? unknown + "; put -- before a message that begins with -"
+                                                           : unknown;
 }
 
 }  // namespace quern::cli

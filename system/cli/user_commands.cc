@@ -101,8 +101,11 @@ struct GrantOptions {
     std::vector<std::string> actions;
     std::string prefix;
     std::string queue;  // the queue to which the grant applies
+    std::string topic;  // or the topic
     bool deny = false;
-    std::string names() const { return queue.empty() ? prefix : queue + '$'; }
+    // Returns the name that requests use for the one queue or topic; empty if the grant has a prefix.
+    std::string only() const { return topic.empty() ? queue : metadata::topic_mark + topic; }
+    std::string names() const { return only().empty() ? prefix : only() + '$'; }
 
     metadata::Effect effect() const { return deny ? metadata::Effect::deny : metadata::Effect::allow; }
     // Returns the actions that were named. `all` is what the word "all" stands for.
@@ -114,6 +117,9 @@ struct GrantOptions {
         return set;
     }
 };
+
+// Without this check, an unset shell variable would name everything.
+std::string is_named(const std::string& name) { return name.empty() ? "must not be empty" : ""; }
 
 void add_who_and_what(CLI::App* command, GrantOptions& options) {
     command->add_option("user", options.user, "the user")->required();
@@ -132,20 +138,24 @@ std::string missing_queue_text(Session& session, const std::string& user_name, c
     const Result<User> user = find_user(session, user_name);
     if (!user) return "";
     const Result<bool> exists = queue_exists(session, queue, user->account);
-    return !exists || *exists ? "" : fmt::format(" (there is no queue {} yet)", queue);
+    return !exists || *exists
+               ? ""
+               : fmt::format(" (there is no {} {} yet)", client::kind_of(queue), client::shown_name(queue));
 }
 
 void add_user_grant(CLI::App& group, Commands& commands) {
     auto options = std::make_shared<GrantOptions>();
-    CLI::App* command = commands.add(group, "grant", "Allow or deny actions on queues",
+    CLI::App* command = commands.add(group, "grant", "Allow or deny actions on queues and topics",
                                      "  quern user grant worker receive delete_message --queue jobs\n"
                                      "  quern user grant worker all --prefix jobs-    every queue action\n"
+                                     "  quern user grant shop send --topic orders     publish; receive is subscribe\n"
                                      "  quern user grant operator all administer      users and the cluster, too\n"
                                      "  quern user grant worker purge --deny    overrides any allow\n");
     add_who_and_what(command, *options);
     CLI::Option* prefix =
-        command->add_option("--prefix", options->prefix, "queues whose names start with this prefix; default: all");
-    command->add_option("--queue", options->queue, "only this queue")->excludes(prefix);
+        command->add_option("--prefix", options->prefix, "queues and topics whose names start with this; default: all");
+    CLI::Option* one_queue = command->add_option("--queue", options->queue, "only this queue")->excludes(prefix);
+    command->add_option("--topic", options->topic, "only this topic")->excludes(prefix, one_queue)->check(is_named);
     command->add_flag("--deny", options->deny, "deny");
     commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
         // "all" makes nobody an administrator. But denying "all" on all queues includes the right to administer.
@@ -154,7 +164,7 @@ void add_user_grant(CLI::App& group, Commands& commands) {
         const wire::GrantRequest grant{
             options->user, {options->effect(), options->action_set(all), options->names()}, false};
         return change(global, grant, "granted", options->user, [&](Session& session) {
-            const std::string& queue = options->queue;
+            const std::string queue = options->only();
             return granted_text(options->user, grant.grant) +
                    (queue.empty() ? "" : missing_queue_text(session, options->user, queue));
         });
@@ -170,14 +180,18 @@ void add_user_revoke(CLI::App& group, Commands& commands) {
     add_who_and_what(command, *options);
     CLI::Option* prefix =
         command->add_option("--prefix", options->prefix, "only grants with this prefix; default: all grants");
-    command->add_option("--queue", options->queue, "only grants for exactly this queue")->excludes(prefix);
+    CLI::Option* one_queue =
+        command->add_option("--queue", options->queue, "only grants for exactly this queue")->excludes(prefix);
+    command->add_option("--topic", options->topic, "only grants for exactly this topic")
+        ->excludes(prefix, one_queue)
+        ->check(is_named);
     command->add_flag("--deny", options->deny, "revoke a deny rule instead of an allow rule");
     commands.run(command, [options, prefix](const GlobalOptions& global) -> Result<int> {
         Result<std::unique_ptr<Session>> session = Session::open(global);
         if (!session) return fail(std::move(session.error()));
         Revocation revocation{options->effect(), options->action_set(metadata::known_actions), {}};
         // An empty prefix counts as given: it names only the grant on all queues.
-        if (prefix->count() > 0 || !options->queue.empty()) revocation.prefix = options->names();
+        if (prefix->count() > 0 || !options->only().empty()) revocation.prefix = options->names();
         Result<Revoked> revoked = revoke(**session, options->user, revocation);
         if (!revoked) return fail(std::move(revoked.error()));
         print_revoked(options->user, revoked->left, revoked->changed, global.json);

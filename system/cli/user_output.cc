@@ -25,7 +25,9 @@ std::string actions_text(const metadata::Grant& grant) {
     } else {
         for (const std::string& name : action_names(grant.actions)) text += name + " ";
     }
-    if (const auto one = metadata::only_queue(grant)) return text + "on " + std::string(*one);
+    if (const auto one = metadata::only_queue(grant))
+        return text + (metadata::is_topic_name(*one) ? "on topic " : "on ") +
+               std::string(metadata::without_topic_mark(*one));
     return text + (grant.queue_prefix.empty() ? "on all queues" : "on " + grant.queue_prefix + "*");
 }
 

@@ -1,6 +1,7 @@
 #include "system/json/answers.h"
 
 #include "system/base/base64.h"
+#include "system/metadata/authorise.h"
 #include "system/metadata/validate.h"
 #include "system/wire/message_attributes.h"
 
@@ -117,6 +118,8 @@ Json of_grants(const std::vector<metadata::Grant>& grants) {
         list.push_back({{"effect", effect_name(grant.effect)},
                         {"actions", action_names(grant.actions)},
                         {"queue_prefix", grant.queue_prefix}});
+        if (const auto one = metadata::only_queue(grant); one && metadata::is_topic_name(*one))
+            list.back()["topic"] = metadata::without_topic_mark(*one);
     }
     return list;
 }

@@ -193,7 +193,7 @@ class Messages(Running):
                 ("queue set q", "at least one attribute is required"),
                 ("status", "unknown command 'status' (did you mean `quern cluster status`?)"),
                 ("recieve q --max 3", "(did you mean `quern receive`?)"),
-                ("create q", "`quern queue create` or `quern user create` or `quern backup create`"),
+                ("create q", "`quern queue create` or `quern topic create` or `quern user create`"),
                 ("queue ls", "(did you mean `quern queue list`?); available commands: create, list,"),
                 ("queue send q x", "(did you mean `quern send`?)"),
                 ("receive q --no-delete", "unknown option '--no-delete'; see"),
@@ -224,7 +224,8 @@ class Messages(Running):
     def test_every_command_is_in_a_group(self):
         groups = dict(re.findall(r"^(.*)commands:\n((?:  .*\n)+)", self.site.quern("--help").stdout, re.M))
         self.assertEqual(list(groups),
-                         ["Queue and message ", "Monitoring ", "Administration ", "Development ", "Reference "])
+                         ["Queue and message ", "Topic ", "Monitoring ", "Administration ", "Development ",
+                          "Reference "])
         self.assertCountEqual(re.findall(r"^  (\w+)", "".join(groups.values()), re.M),
                               [command[0] for command in self.commands() if len(command) == 1])
 

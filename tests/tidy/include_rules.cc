@@ -92,7 +92,7 @@ const std::vector<Room>& system_rooms() {
           "system/console", "system/backup", "system/files", "system/s3"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/metadata/secret_box.h", "system/sdk/target.h",
           "system/sdk/client_file.h", "system/sqs/queue_url.h", "system/sqs/fault.h", "system/sqs/policy.h",
-          "system/sqs/message_id.h"},
+          "system/sqs/message_id.h", "system/topic/filter.h"},
          {"CLI/", "nlohmann/", "posix"}},
         {"system/backup",
          {"system/base"},

@@ -81,7 +81,7 @@ Result<void> create_declared_queues(DevSession& session, const QueuesFile& file,
     const ApplyReport report =
         apply_queues(file, [&](wire::Request request) { return session.ask(std::move(request)); });
     if (report.error) return fail(*report.error);
-    if (!quiet && !report.done.empty()) fmt::print("queues of {}: {}\n", file.name, summary_of(report));
+    if (!quiet && !report.empty()) fmt::print("queues of {}: {}\n", file.name, summary_of(report));
     return {};
 }
 

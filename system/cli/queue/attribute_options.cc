@@ -139,6 +139,26 @@ void AttributeOptions::add_to(CLI::App* command) {
     command->add_flag("--no-policy", no_policy, "remove the queue's policy");
 }
 
+void AttributeOptions::add_for_topic(CLI::App* command) {
+    add_bytes(command, with_shown_name("--max-message-bytes", "message_bytes_max"), message_bytes,
+              "maximum size of a message with its attributes, default 256KiB")
+        ->type_name(attribute_range("message_bytes_max"));
+    takes_count_from(command->add_option(with_shown_name("--max-messages", "queue_messages_max"), queue_messages,
+                                         "maximum undelivered messages, default 100000; 0: unlimited"),
+                     0)
+        ->transform(none_as_zero);
+    add_bytes(command, with_shown_name("--max-bytes", "queue_bytes_max"), queue_bytes,
+              "maximum bytes of undelivered messages, default 1GiB; 0: unlimited")
+        ->transform(none_as_zero);
+    command
+        ->add_option(with_shown_name("--content-deduplication", "content_deduplication"), content_deduplication,
+                     "FIFO: use the body's hash when a message has no deduplication id")
+        ->check(CLI::IsMember({"on", "off"}));
+    command->add_option("--deduplication-scope", deduplication_scope, "FIFO: scope of deduplication ids, default topic")
+        ->check(CLI::IsMember({"topic", "group"}));
+    command->add_flag("--no-policy", no_policy, "remove the topic's policy");
+}
+
 wire::SetAttributesRequest AttributeOptions::given() const {
     const std::pair<std::string_view, int64_t> values[] = {
         {"message_bytes_max", message_bytes},

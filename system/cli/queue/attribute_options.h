@@ -32,6 +32,8 @@ struct AttributeOptions {
 
     // This object must outlive the command.
     void add_to(CLI::App* command);
+    // Adds only the options that a topic has.
+    void add_for_topic(CLI::App* command);
     // Returns what was given, with a mask of it.
     wire::SetAttributesRequest given() const;
 };

@@ -3,6 +3,7 @@
 
 #include "system/base/typed_words.h"
 #include "system/cli/command.h"
+#include "system/cli/queue/queue_commands.h"
 #include "system/cli/queue/queue_output.h"
 #include "system/cli/queue/queue_reference.h"
 #include "system/cli/session.h"
@@ -12,12 +13,6 @@
 namespace quern::cli {
 
 namespace {
-
-struct PauseOptions {
-    std::string queue;
-    bool sends = false;
-    bool receives = false;
-};
 
 // Changes the named directions alone, and returns those that are paused.
 Result<uint8_t> set_pause(Session& session, const PauseOptions& options, bool pauses) {
@@ -33,14 +28,8 @@ Result<uint8_t> set_pause(Session& session, const PauseOptions& options, bool pa
     return set.attributes.paused;
 }
 
-Result<int> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
-    Result<std::unique_ptr<Session>> session = Session::open(global);
-    if (!session) return fail(std::move(session.error()));
-    const Clock& clock = (*session)->env().clock;
-    const Instant deadline = clock.now() + (*session)->timeout();
-    Result<uint8_t> changed = set_pause(**session, options, pauses);
-    while (!changed && changed.error().code == ErrorCode::queue_changed && clock.now() < deadline)
-        changed = set_pause(**session, options, pauses);
+Result<int> pause_queue(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
+    Result<uint8_t> changed = change_pause(global, options, pauses);
     if (!changed) return fail(std::move(changed.error()));
     const uint8_t paused = *changed;
     print_done(pauses ? "paused" : "resumed", options.queue,
@@ -61,22 +50,13 @@ void add_pause(CLI::App& group, Commands& commands, bool pauses) {
     command->add_flag("--sends", options->sends, "only sends");
     command->add_flag("--receives", options->receives, "only receives");
     commands.run(command,
-                 [options, pauses](const GlobalOptions& global) { return change_pause(global, *options, pauses); });
+                 [options, pauses](const GlobalOptions& global) { return pause_queue(global, *options, pauses); });
 }
 
 struct ExplainOptions {
     std::string queue;
     std::string message;
 };
-
-// Reads an id of Quern, or the UUID that a client of SQS has got.
-Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
-    text = to_lower_ascii(trim_blanks(text));
-    const bool of_sqs = text.size() == 36 && std::erase(text, '-') == 4;
-    const Result<queue::MessageId> id = queue::message_id_from_text(of_sqs ? text.insert(16, "-") : text);
-    if (!id) return fail(ErrorCode::invalid_argument, "that is not a Quern or SQS message id");
-    return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
-}
 
 Result<int> explain(const GlobalOptions& global, const ExplainOptions& options) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -125,6 +105,25 @@ Result<int> list_sources(const GlobalOptions& global, const std::string& queue) 
 }
 
 }  // namespace
+
+Result<uint8_t> change_pause(const GlobalOptions& global, const PauseOptions& options, bool pauses) {
+    Result<std::unique_ptr<Session>> session = Session::open(global);
+    if (!session) return fail(std::move(session.error()));
+    const Clock& clock = (*session)->env().clock;
+    const Instant deadline = clock.now() + (*session)->timeout();
+    Result<uint8_t> changed = set_pause(**session, options, pauses);
+    while (!changed && changed.error().code == ErrorCode::queue_changed && clock.now() < deadline)
+        changed = set_pause(**session, options, pauses);
+    return changed;
+}
+
+Result<queue::MessageId> message_named(std::string text, ClusterId cluster) {
+    text = to_lower_ascii(trim_blanks(text));
+    const bool of_sqs = text.size() == 36 && std::erase(text, '-') == 4;
+    const Result<queue::MessageId> id = queue::message_id_from_text(of_sqs ? text.insert(16, "-") : text);
+    if (!id) return fail(ErrorCode::invalid_argument, "that is not a Quern or SQS message id");
+    return of_sqs ? sqs::message_of({id->queue.value, id->seq.value}, cluster) : *id;
+}
 
 void add_explain_command(CLI::App& parent, Commands& commands) {
     auto options = std::make_shared<ExplainOptions>();

@@ -18,7 +18,9 @@ constexpr Duration wait_for_interrupt = Duration::milliseconds(20);
 
 }  // namespace
 
-Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label) {
+Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label,
+                 const std::string& slowest_queue) {
+    if (client::names_topic(queue)) return client::entry_error(queue, result, slowest_queue);
     Error error = client::send_error(result, fmt::format("queue {} refused the message", queue));
     if (error.code == ErrorCode::invalid_argument && error.limit < 0 && !label.deduplication.empty()) {
         error.detail += ": only a FIFO queue takes a deduplication id";
@@ -26,13 +28,15 @@ Error refusal_of(const std::string& queue, const queue::SendResult& result, cons
     return error;
 }
 
-LineSender::LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label)
+LineSender::LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label,
+                       std::string_view attributes)
     : session_(session),
       queue_(std::move(queue)),
       fifo_(metadata::is_fifo_name(queue_)),
       input_(std::move(input)),
       delay_ms_(delay_ms),
       label_(label),
+      attributes_(attributes),
       last_line_timer_(session.env().timers) {}
 
 LineReport LineSender::run(bool show_progress) {
@@ -102,11 +106,11 @@ bool LineSender::send_batch() {
         std::string_view line;
         has_lines = input_.next_buffered(line);
         if (!has_lines) break;
-        messages.push_back(client::OutgoingMessage::of(line, label_));
+        messages.push_back(client::OutgoingMessage::of(line, label_, attributes_));
         messages.back().delay_ms = delay_ms_;
         lines.push_back(input_.lines().number());
-        bytes += line.size();
-        longest_bytes = std::max(longest_bytes, line.size());
+        bytes += line.size() + attributes_.size();
+        longest_bytes = std::max(longest_bytes, line.size() + attributes_.size());
     }
     if (messages.empty()) return false;
     const uint64_t first_line = lines.front();
@@ -130,7 +134,7 @@ void LineSender::batch_done(uint64_t first_line, const Result<client::Client::Ba
         const uint64_t line = batch.lines[i];
         const queue::SendResult& one = result->results[i];
         if (one.error != ErrorCode::ok) {
-            report_.add_failed(line, line, refusal_of(queue_, one, label_));
+            report_.add_failed(line, line, refusal_of(queue_, one, label_, result->slowest_queue));
             continue;
         }
         report_.stored.add(line, line);

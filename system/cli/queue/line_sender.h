@@ -13,13 +13,15 @@
 
 namespace quern::cli {
 
-// Returns the error for a message that the queue refused.
-Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label);
+// Returns the error for a message that the queue or topic refused.
+Error refusal_of(const std::string& queue, const queue::SendResult& result, const queue::Label& label,
+                 const std::string& slowest_queue);
 
 class LineSender {
 public:
-    // The label's texts must outlive this object.
-    LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label);
+    // `queue` may be a topic. Each message gets the label and the encoded attributes, which must outlive this object.
+    LineSender(Session& session, std::string queue, LineFile input, int64_t delay_ms, const queue::Label& label,
+               std::string_view attributes);
 
     // Sends until the end of the file, the first error, or Ctrl-C, and waits for the batches in flight. A second Ctrl-C
     // ends that wait.
@@ -53,6 +55,7 @@ private:
     LineFile input_;
     int64_t delay_ms_;
     queue::Label label_;
+    std::string_view attributes_;
     bool reading_ = false;
     std::map<uint64_t, Batch> in_flight_;  // by their first line
     // A FIFO queue answers a duplicate with the ID of the original, which is no higher than this one.

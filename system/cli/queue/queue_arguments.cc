@@ -18,6 +18,7 @@ bool is_below(const CLI::App& command, std::string_view group) { return command.
 
 // Returns the argument for the queue that the command works on; null if there is none.
 CLI::Option* main_queue_argument(CLI::App& command) {
+    if (is_below(command, "topic")) return nullptr;
     const bool is_called_name = is_below(command, "queue") || command.get_name() == "explain";
     CLI::Option* option = command.get_option_no_throw(is_called_name ? "name" : "queue");
     return option == nullptr || option->empty() ? nullptr : option;
@@ -37,7 +38,10 @@ public:
         if (CLI::Option* queue = main_queue_argument(command_)) {
             if (Result<void> done = resolve_main(*queue); !done) return done;
         }
-        for (const char* name : {"--dead-letter-queue", "--allow-sources", "--to", "--from", "--queue"}) {
+        if (CLI::Option* topic = command_.get_option_no_throw("topic")) {
+            if (Result<void> done = resolve_topic(*topic); !done) return done;
+        }
+        for (const char* name : {"--dead-letter-queue", "--allow-sources", "--to", "--from", "--queue", "--topic"}) {
             CLI::Option* option = command_.get_option_no_throw(name);
             if (option == nullptr) continue;
             std::vector<std::string> values = option->results();
@@ -58,8 +62,9 @@ public:
 private:
     Result<void> resolve_main(CLI::Option& option) {
         main_ = trim_blanks(option.results().front());
+        if (Result<void> plain = client::check_not_topic(main_); !plain) return plain;
         if (is_queue_reference(main_)) {
-            const Result<metadata::QueueName> found = locate(main_);
+            const Result<metadata::QueueName> found = locate(parse_queue_reference(main_));
             if (!found) return fail(found.error());
             // Some commands take the account separately.
             CLI::Option* account = command_.get_option_no_throw("--account");
@@ -71,9 +76,36 @@ private:
         return {};
     }
 
+    // Also resolves the subscribed queue, whose plain name would mean a queue in the topic's account and region.
+    Result<void> resolve_topic(CLI::Option& option) {
+        const std::string_view typed = trim_blanks(option.results().front());
+        main_ = client::marked_topic(typed);
+        if (is_queue_reference(typed)) {
+            const Result<metadata::QueueName> found = locate(parse_topic_arn(typed));
+            if (!found) return fail(found.error());
+            main_ = found->account == own_account_ ? found->name : found->in_full();
+        }
+        if (Result<void> valid = metadata::validate_topic_name(metadata::resolve_queue_name(main_, {}).name); !valid)
+            return fail(client::topic_error(main_, std::move(valid.error())));
+        replace_values(option, {main_});
+        CLI::Option* queue = command_.get_option_no_throw("queue");
+        if (queue == nullptr) return {};
+        std::string name(trim_blanks(queue->results().front()));
+        if (is_queue_reference(name)) {
+            const Result<metadata::QueueName> found = locate(parse_queue_reference(name));
+            if (!found) return fail(found.error());
+            const bool is_beside = found->account == metadata::resolve_queue_name(main_, own_account_).account;
+            name = is_beside ? found->name : found->in_full();
+        }
+        replace_values(*queue, {name});
+        return metadata::validate_queue_name(metadata::resolve_queue_name(name, {}).name);
+    }
+
     Result<std::string> name_of_other(std::string_view option, std::string_view reference) {
-        Result<metadata::QueueName> found = locate(reference);
+        Result<metadata::QueueName> found =
+            locate(option == "--topic" ? parse_topic_arn(reference) : parse_queue_reference(reference));
         if (!found) return fail(std::move(found.error()));
+        found->name = client::shown_name(found->name);
         if (is_below(command_, "backup")) return found->account == own_account_ ? found->name : found->in_full();
         // A grant holds in every region. The other options name a queue beside the command's own.
         const bool is_grant = is_below(command_, "user");
@@ -83,12 +115,11 @@ private:
         return fail(Error(ErrorCode::invalid_argument,
                           fmt::format("{} names {}, which is in another {}", option, found->in_full(),
                                       is_grant ? "account than yours; for a user of that account, give its name alone"
-                                               : "account or region than " + printable(main_)))
+                                               : "account or region than " + printable(client::shown_name(main_))))
                         .with_advice());
     }
 
-    Result<metadata::QueueName> locate(std::string_view reference) {
-        const Result<sqs::QueueUrl> url = parse_queue_reference(reference);
+    Result<metadata::QueueName> locate(const Result<sqs::QueueUrl>& url) {
         if (!url) return fail(url.error());
         if (Result<void> known = learn_home(); !known) return fail(std::move(known.error()));
         metadata::QueueName at_home{url->account.empty() ? own_account_ : url->account, url->name};

@@ -1,4 +1,6 @@
 // quern queue create|list|show|set|tag|delete|purge
+#include "system/cli/queue/queue_commands.h"
+
 #include <fmt/format.h>
 
 #include "system/cli/command.h"
@@ -16,7 +18,24 @@ namespace quern::cli {
 
 namespace {
 
-constexpr const char* wrong_alert_time = "the tag alert-after must be a time such as 90s, 30m, 2h or 1d, or never";
+// A node of an earlier release stores statements with conditions as ones without effect.
+Result<void> check_policy_stored(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given) {
+    const std::string& document = given.policies->document;
+    if (document.empty() || queue.policies->document != document ||
+        queue.policies->statements == given.policies->statements)
+        return {};
+    return fail(Error(ErrorCode::unsupported_operation,
+                      "the policy's statements with conditions have no effect on this cluster's release; finish the "
+                      "upgrade, then set it again")
+                    .with_advice());
+}
+
+}  // namespace
+
+Result<void> check_alert_tag(const std::map<std::string, std::string>& tags) {
+    if (metadata::tagged_alert_after_ms(tags)) return {};
+    return fail(ErrorCode::invalid_argument, "the tag alert-after must be a time such as 90s, 30m, 2h or 1d, or never");
+}
 
 Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request request) {
     Result<std::unique_ptr<Session>> session = Session::open(global);
@@ -25,14 +44,13 @@ Result<wire::Response> ask_cluster(const GlobalOptions& global, wire::Request re
 }
 
 // A queue file has a key of its own for the policy, so AttributeOptions lacks this option.
-void add_policy_option(CLI::App* command, std::string& document) {
-    command->add_option("--policy", document, "the queue's IAM policy; `quern queue policy` reads one from stdin")
+void add_policy_option(CLI::App* command, std::string& document, const std::string& description) {
+    command->add_option("--policy", document, description)
         ->type_name("JSON")
         ->check([](const std::string& text) { return std::string(text.empty() ? "must not be empty" : ""); })
         ->excludes(command->get_option("--no-policy"));
 }
 
-// Adds the policy, if there is one. Its meaning depends on the queue's account and region.
 Result<wire::SetAttributesRequest> with_policy(wire::SetAttributesRequest given, const std::string& document,
                                                const std::string& queue, const GlobalOptions& global) {
     if (document.empty()) return given;
@@ -53,19 +71,6 @@ Result<wire::SetAttributesRequest> with_policy(wire::SetAttributesRequest given,
     return given;
 }
 
-// A node of an earlier release stores statements with conditions as ones without effect.
-Result<void> check_policy_stored(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given) {
-    const std::string& document = given.policies->document;
-    if (document.empty() || queue.policies->document != document ||
-        queue.policies->statements == given.policies->statements)
-        return {};
-    return fail(Error(ErrorCode::unsupported_operation,
-                      "the policy's statements with conditions have no effect on this cluster's release; finish the "
-                      "upgrade, then set it again")
-                    .with_advice());
-}
-
-// The cluster accepts a create of an existing queue without comparing tags, or attributes given with their defaults.
 Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAttributesRequest& given,
                            const std::map<std::string, std::string>& tags) {
     if (Result<void> stored = check_policy_stored(queue, given); !stored) return stored;
@@ -84,17 +89,22 @@ Result<void> check_created(const metadata::QueueRecord& queue, const wire::SetAt
     if (difference.empty() && queue.policies->min_partitions != asked.min_partitions)
         difference = fmt::format("min_partitions is {}, not {}", queue.policies->min_partitions, asked.min_partitions);
     if (difference.empty() && *queue.policies != asked)
-        difference = "its dead-letter queue, allowed sources, policy or late-deletes setting differ";
+        difference = queue.is_topic() ? "its policy differs"
+                                      : "its dead-letter queue, allowed sources, policy or late-deletes setting differ";
     if (!difference.empty()) {
         return fail(ErrorCode::queue_already_exists,
                     fmt::format("queue \"{}\" exists with other attributes: {}", queue.name.name, difference));
     }
     if (std::ranges::includes(queue.tags, tags)) return {};
-    return fail(
-        Error(ErrorCode::queue_already_exists,
-              fmt::format("queue \"{}\" exists without these tags; set them with `quern queue tag`", queue.name.name))
-            .with_advice());
+    return fail(Error(ErrorCode::queue_already_exists,
+                      fmt::format("queue \"{}\" exists without these tags; set them with `quern {} tag`",
+                                  queue.name.name, client::kind_of(queue.name.name)))
+                    .with_advice());
 }
+
+namespace {
+
+constexpr const char* queue_policy_help = "the queue's IAM policy; `quern queue policy` reads one from stdin";
 
 void add_queue_create(CLI::App& group, Commands& commands) {
     struct Options {
@@ -114,7 +124,7 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         ->add_option("name", options->name, "1 to 80 of A-Z a-z 0-9 - _; a name ending in .fifo creates a FIFO queue")
         ->required();
     options->attributes.add_to(command);
-    add_policy_option(command, options->policy);
+    add_policy_option(command, options->policy, queue_policy_help);
     command->add_option("--tag", options->tags, "KEY=VALUE; may be repeated")
         ->allow_extra_args(false)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
@@ -122,7 +132,7 @@ void add_queue_create(CLI::App& group, Commands& commands) {
         const auto given = with_policy(options->attributes.given(), options->policy, options->name, global);
         if (!given) return fail(given.error());
         const wire::CreateQueueRequest create{given->attributes, parse_tags(options->tags), given->policies};
-        if (!metadata::tagged_alert_after_ms(create.tags)) return fail(ErrorCode::invalid_argument, wrong_alert_time);
+        if (const Result<void> valid = check_alert_tag(create.tags); !valid) return fail(valid.error());
         Result<wire::Response> response = ask_cluster(global, on_queue(options->name, create));
         if (!response) return fail(std::move(response.error()));
         const metadata::QueueRecord& record = std::get<wire::QueueResponse>(response->body).record;
@@ -215,7 +225,7 @@ void add_queue_set(CLI::App& group, Commands& commands) {
                      "  quern queue set jobs --queue_messages_max none     as `quern queue show` prints it\n");
     command->add_option("name", options->name, "the queue")->required();
     options->attributes.add_to(command);
-    add_policy_option(command, options->policy);
+    add_policy_option(command, options->policy, queue_policy_help);
     // A command that changes nothing is an error in the command line, not a success.
     command->parse_complete_callback([options] {
         if (options->attributes.given().mask == 0 && options->policy.empty() && !options->name.empty()) {
@@ -253,43 +263,6 @@ Result<std::vector<std::string>> keys_to_remove(Session& session, const std::str
         for (std::string& key : split_list(argument)) keys.push_back(std::move(key));
     }
     return keys;
-}
-
-void add_queue_tag(CLI::App& group, Commands& commands) {
-    struct Options {
-        std::string name;
-        std::vector<std::string> set;
-        std::vector<std::string> remove;
-    };
-    auto options = std::make_shared<Options>();
-    CLI::App* command = commands.add(group, "tag", "Set or remove tags; the others stay as they are",
-                                     "  quern queue tag jobs team=billing stage=test\n"
-                                     "  quern queue tag jobs --remove stage\n");
-    command->add_option("name", options->name, "the queue")->required();
-    command->add_option("tags", options->set, "KEY=VALUE")->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    command->add_option("--remove", options->remove, "KEY; may be repeated")
-        ->expected(1)
-        ->allow_extra_args(false)
-        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    command->parse_complete_callback([options] {
-        if (options->set.empty() && options->remove.empty() && !options->name.empty()) {
-            throw CLI::RequiredError("at least one tag");
-        }
-    });
-    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
-        wire::TagQueueRequest change{parse_tags(options->set), {}};
-        if (!metadata::tagged_alert_after_ms(change.set)) return fail(ErrorCode::invalid_argument, wrong_alert_time);
-        Result<std::unique_ptr<Session>> session = Session::open(global);
-        if (!session) return fail(std::move(session.error()));
-        Result<std::vector<std::string>> keys = keys_to_remove(**session, options->name, options->remove);
-        if (!keys) return fail(std::move(keys.error()));
-        change.remove = std::move(*keys);
-        Result<wire::Response> response = (*session)->ask(on_queue(options->name, change));
-        if (!response) return fail(std::move(response.error()));
-        print_done("changed", options->name, fmt::format("the tags of queue {} are changed", options->name),
-                   global.json);
-        return 0;
-    });
 }
 
 Result<int> show_owner(Session& session, const std::string& queue, bool json) {
@@ -362,6 +335,46 @@ void add_queue_purge(CLI::App& group, Commands& commands) {
 
 }  // namespace
 
+void add_tag_command(CLI::App& group, Commands& commands) {
+    struct Options {
+        std::string name;
+        std::vector<std::string> set;
+        std::vector<std::string> remove;
+    };
+    auto options = std::make_shared<Options>();
+    const std::string& kind = group.get_name();
+    CLI::App* command = commands.add(group, "tag", "Set or remove tags; the others stay as they are",
+                                     fmt::format("  quern {0} tag jobs team=billing stage=test\n"
+                                                 "  quern {0} tag jobs --remove stage\n",
+                                                 kind));
+    command->add_option(kind == "topic" ? "topic" : "name", options->name, "the " + kind)->required();
+    command->add_option("tags", options->set, "KEY=VALUE")->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->add_option("--remove", options->remove, "KEY; may be repeated")
+        ->expected(1)
+        ->allow_extra_args(false)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    command->parse_complete_callback([options] {
+        if (options->set.empty() && options->remove.empty() && !options->name.empty()) {
+            throw CLI::RequiredError("at least one tag");
+        }
+    });
+    commands.run(command, [options](const GlobalOptions& global) -> Result<int> {
+        wire::TagQueueRequest change{parse_tags(options->set), {}};
+        if (const Result<void> valid = check_alert_tag(change.set); !valid) return fail(valid.error());
+        Result<std::unique_ptr<Session>> session = Session::open(global);
+        if (!session) return fail(std::move(session.error()));
+        Result<std::vector<std::string>> keys = keys_to_remove(**session, options->name, options->remove);
+        if (!keys) return fail(std::move(keys.error()));
+        change.remove = std::move(*keys);
+        Result<wire::Response> response = (*session)->ask(on_queue(options->name, change));
+        if (!response) return fail(std::move(response.error()));
+        const std::string name = client::shown_name(options->name);
+        print_done("changed", name, fmt::format("the tags of {} {} are changed", client::kind_of(options->name), name),
+                   global.json);
+        return 0;
+    });
+}
+
 void add_queue_commands(CLI::App& app, Commands& commands) {
     CLI::App* group = commands.add(app, "queue", "Create, list, show, change, delete and purge queues",
                                    "  quern queue create jobs --visibility 5m\n"
@@ -372,7 +385,7 @@ void add_queue_commands(CLI::App& app, Commands& commands) {
     add_queue_list(*group, commands);
     add_queue_show(*group, commands);
     add_queue_set(*group, commands);
-    add_queue_tag(*group, commands);
+    add_tag_command(*group, commands);
     add_queue_owner(*group, commands);
     add_queue_delete(*group, commands);
     add_queue_purge(*group, commands);

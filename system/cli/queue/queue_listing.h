@@ -13,7 +13,10 @@ namespace quern::cli {
 // user's own.
 Result<std::vector<ListedQueue>> list_queues(Session& session, const std::string& prefix, const std::string& account);
 
-// Returns whether the account has a queue of this name.
+// Does the same for topics. The prefix and the names are as users see them.
+Result<std::vector<std::string>> list_topics(Session& session, const std::string& prefix, const std::string& account);
+
+// Returns whether the account has a queue of this name, which may be a topic's (client/topics.h).
 Result<bool> queue_exists(Session& session, const std::string& name, const std::string& account);
 
 // Returns the names of a user's queues; for `owner` 0, of the queues whose owner was deleted. Fails with

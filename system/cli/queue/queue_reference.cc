@@ -58,4 +58,14 @@ Result<sqs::QueueUrl> parse_queue_reference(std::string_view text) {
     return std::move(*url);
 }
 
+Result<sqs::QueueUrl> parse_topic_arn(std::string_view text) {
+    const std::vector<std::string> fields = split_list(text, ":");
+    if (fields.size() == 6 && fields[2] == "sns" && metadata::validate_region(fields[3]) &&
+        metadata::validate_account(fields[4]) && metadata::validate_topic_name(metadata::topic_mark + fields[5]))
+        return sqs::QueueUrl{fields[3], fields[4], metadata::topic_mark + fields[5]};
+    return fail(Error(ErrorCode::invalid_argument,
+                      "'" + printable(text) + "' is not a topic's ARN, which is arn:aws:sns:REGION:ACCOUNT:NAME")
+                    .with_advice());
+}
+
 }  // namespace quern::cli

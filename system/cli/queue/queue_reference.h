@@ -18,5 +18,7 @@ inline std::string qualifier_of(const std::string& queue) { return queue.substr(
 // The region of a URL is in its path, or in a host name such as sqs.eu-west-1.amazonaws.com. Fails with
 // invalid_argument.
 Result<sqs::QueueUrl> parse_queue_reference(std::string_view text);
+// Reads arn:aws:sns:REGION:ACCOUNT:NAME. The result's name has metadata::topic_mark.
+Result<sqs::QueueUrl> parse_topic_arn(std::string_view text);
 
 }  // namespace quern::cli
