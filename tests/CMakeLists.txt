@@ -74,6 +74,7 @@ target_include_directories(test_wire SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/genera
 quern_tests(io tests/unit/io DEPS simworld)
 quern_tests(http tests/unit/http DEPS http simworld)
 quern_tests(sqs tests/unit/sqs DEPS sqs)
+quern_tests(sns tests/unit/sns DEPS sns)
 quern_tests(door tests/unit/door DEPS sim)
 quern_tests(link tests/unit/link DEPS client simworld)
 quern_tests(storage tests/unit/storage EXCEPT mem_disk.cc mem_world.cc DEPS memory_disk simworld)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 
@@ -78,6 +79,16 @@ ClusterId parse_cluster(ConfigReader& reader) {
     return id;
 }
 
+// Every envelope has it, and consumers parse it.
+std::string read_signing_cert_url(ConfigReader& reader) {
+    constexpr std::string_view field = "sns_signing_cert_url";
+    std::string url(trim_blanks(reader.text(field, "")));
+    const bool is_url = (url.starts_with("https://") || url.starts_with("http://")) && url.size() <= 512 &&
+                        std::ranges::all_of(url, [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '\\'; });
+    if (!url.empty() && !is_url) reader.complain(field, "must be an http or https URL of at most 512 characters");
+    return url;
+}
+
 // Reads who and where the node is, and whom it asks.
 void read_place(ConfigReader& reader, bool joins, node::Config& config) {
     const std::optional<int64_t> no_id = joins ? std::optional<int64_t>(0) : std::nullopt;
@@ -106,6 +117,7 @@ void read_node(ConfigReader& reader, DaemonConfig& daemon) {
     if (reader.has("admin")) config.admin_at = reader.endpoint("admin");
     if (reader.has("sqs")) config.sqs_at = reader.endpoint("sqs");
     config.sqs_region = reader.text("sqs_region", "");
+    config.sns_signing_cert_url = read_signing_cert_url(reader);
     config.data_groups = static_cast<uint32_t>(reader.number("data_groups", 1, node::data_groups_max, 4));
     config.replication = static_cast<uint32_t>(reader.number("replication", 1, 7, 3));
     config.admin_key_id = reader.text("admin_key_id", "admin");

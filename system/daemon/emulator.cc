@@ -7,6 +7,7 @@
 #include "system/balancer/balancer.h"
 #include "system/base/emulator_id.h"
 #include "system/daemon/child_data.h"
+#include "system/metadata/validate.h"
 
 namespace quern::daemon {
 
@@ -47,6 +48,10 @@ void read_emulator(ConfigReader& reader, DaemonConfig& config) {
             reader.complain("cluster", "is the ID of an emulator, which no other node can join or take over");
         return;
     }
+    config.node.sqs_enforces_policies = !reader.flag("emulator_ignores_policies", false);
+    config.node.admin_account = reader.text("emulator_account", metadata::default_account);
+    if (!metadata::validate_account(config.node.admin_account))
+        reader.complain("emulator_account", "must be 12 digits");
     if (const std::string obstacle = obstacle_to_emulating(reader, config); !obstacle.empty()) {
         return reader.complain("emulator",
                                fmt::format("cannot be set for this node: {}; use `quern dev --emulator`", obstacle));

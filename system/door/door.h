@@ -1,5 +1,5 @@
-// The port at which a balancer speaks the API of Amazon SQS (docs/clients/sqs.md). It checks each request's
-// signature, has system/sqs translate the request, and asks the balancer as a native client with the same key would.
+// The port at which a balancer speaks the APIs of Amazon SQS and SNS (docs/clients/sqs.md). It checks each request's
+// signature, has system/sqs or system/sns translate it, and asks the balancer as a native client with the same key would.
 // It has no state that a restart could lose. The Node owns it, and destroys it before the balancer.
 #pragma once
 

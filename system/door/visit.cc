@@ -3,7 +3,9 @@
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
 #include "system/base/wipe.h"
+#include "system/door/emulator_pages.h"
 #include "system/io/neighbourhood.h"
+#include "system/sns/api.h"
 
 namespace quern::door {
 
@@ -23,6 +25,8 @@ constexpr size_t client_bytes = 32 * 1024;
 constexpr size_t call_bytes = 4 * 1024;
 // For an emulator's requests that name no region, if the cluster has none either.
 constexpr std::string_view default_region = "us-east-1";
+
+const sqs::Api* api_of(const sqs::Credential& credential) { return credential.service == "sns" ? &sns::api : nullptr; }
 
 sqs::Fault stopping() {
     return sqs::fault_of(Error(ErrorCode::shutting_down, "this balancer is stopping").with_outcome(Outcome::unknown));
@@ -149,9 +153,10 @@ void Visit::forget_signer() {
 bool Visit::answer_health_check(const http::Request& request) {
     if (request.method != "GET" && request.method != "HEAD") return false;
     const std::string_view path = context_.address.own_path(request, visitor_);
-    if ((path != "/health" && path != "/ready") || request.query.find("Action=") != std::string_view::npos)
+    std::optional<http::Response> page = context_.settings.emulator_key_id.empty() ? std::nullopt : emulator_page(path);
+    if ((!page && path != "/health" && path != "/ready") || request.query.find("Action=") != std::string_view::npos)
         return false;
-    http::Response response = http::plain(200, "alive");
+    http::Response response = std::move(page).value_or(http::plain(200, "alive"));
     if (path == "/ready") {
         context_.ready_checked_at = context_.env.clock.now();
         response = context_.settings.is_ready() ? http::plain(200, "ready") : http::plain(503, "not ready");
@@ -199,7 +204,7 @@ void Visit::authenticate() {
     if (visitor_.lacks_certificate)
         return refuse({sqs::FaultKind::access_denied, std::string(http::certificate_needed)});
     if (request.method != "POST" && request.method != "GET") {
-        http::Response response = http::plain(405, "This port serves the Amazon SQS API, with POST and GET.");
+        http::Response response = http::plain(405, "This port serves the Amazon SQS and SNS APIs, with POST and GET.");
         response.headers.emplace_back("Allow", "GET, POST");
         connection_.finish();
         return respond(std::move(response));
@@ -207,6 +212,7 @@ void Visit::authenticate() {
     if (!context_.settings.emulator_key_id.empty()) return admit_anybody();
     sqs::Checked<sqs::Signature> signature = sqs::read_signature(request);
     if (!signature) return refuse(signature.error());
+    work_->envelope.api = api_of(signature->credential);
     const ClusterTime now = context_.balancer.time_of_day();
     if (now.ms == 0) return refuse(cut_off(Error(ErrorCode::unavailable, "the cluster has not answered yet"), request));
     if (const sqs::Checked<void> timely = sqs::check_time(*signature, now); !timely) return refuse(timely.error());
@@ -243,6 +249,7 @@ bool Visit::is_proved(const Key& key, const sqs::Signature& signature) {
 void Visit::admit_anybody() {
     sqs::Checked<sqs::Credential> scope = sqs::claimed_scope(work_->request);
     if (!scope) return refuse(scope.error());
+    work_->envelope.api = api_of(*scope);
     const Settings& settings = context_.settings;
     if (scope->region.empty()) scope->region = settings.region.empty() ? default_region : settings.region;
     scope->key_id = settings.emulator_key_id;
@@ -325,6 +332,7 @@ void Visit::begin_exchange() {
                        context_.settings.region};
     caller.port_has_tls = connection_.encrypted();
     caller.emulator = !context_.settings.emulator_key_id.empty();
+    caller.enforces_policies = context_.settings.enforces_policies;
     caller.level = context_.balancer.level();
     caller.region_in_urls = context_.settings.region_in_urls;
     caller.time_lead_ms = context_.balancer.time_lead_ms();

@@ -33,6 +33,7 @@ struct Settings {
     http::Limits limits{.body_bytes_max = sqs::request_body_bytes_max};
     std::vector<AddressRange> trusted_proxies{};
     std::string emulator_key_id{};     // if it is set, every request is served with this key, however it is signed
+    bool enforces_policies = true;     // see sqs::Caller
     std::function<bool()> is_ready{};  // for /ready
 };
 

@@ -14,6 +14,7 @@
 #include "system/metadata/validate.h"
 #include "system/node/admin_reset.h"
 #include "system/node/node_pages.h"
+#include "system/node/sealed_secrets.h"
 #include "system/node/waiting_port.h"
 #include "system/replica/host/membership/joiner.h"
 #include "system/replica/host/membership/membership.h"
@@ -153,7 +154,7 @@ metadata::UserRecord first_user(Env& env, const Config& config, const ClusterKey
     metadata::UserRecord user;
     user.id = config.admin_id;
     user.name = "admin";
-    user.account = metadata::default_account;
+    user.account = config.admin_account;
     metadata::AccessKey key;
     key.id = config.admin_key_id;
     const metadata::Nonce nonce = metadata::generate_nonce([&env] { return env.entropy.next(); });
@@ -201,35 +202,6 @@ replica::HostOptions host_options(Env& env, const Config& config, const ClusterK
     options.observer = config.observer;
     options.greetings_max = greetings(env, config);
     return options;
-}
-
-// Checks that removing secrets locks no user out, whose own secret could not be read any more. Users whose secret
-// cannot be read now do not matter.
-Result<void> check_seals(const metadata::Catalogue& catalogue, const ClusterKeys& present,
-                         const std::vector<std::vector<uint8_t>>& secrets, size_t page) {
-    const ClusterKeys left(secrets);
-    std::string after;
-    for (bool more = true; more;) {
-        const std::vector<const metadata::UserRecord*> users = catalogue.list_users(after, page);
-        more = users.size() == page;
-        for (const metadata::UserRecord* user : users) {
-            after = user->name;
-            for (const metadata::AccessKey& key : user->keys) {
-                const ByteSpan sealed = key.secret_sealed.span();
-                Result<std::string> secret = metadata::unseal_secret(left, key.id, sealed);
-                if (!secret) {
-                    secret = metadata::unseal_secret(present, key.id, sealed);
-                    if (!secret) continue;
-                    metadata::wipe(*secret);
-                    return wrong(
-                        "cluster secret: user secrets are still encrypted with a secret that would be removed; put the "
-                        "new one first on all nodes, and wait until the log says that all are encrypted with it");
-                }
-                metadata::wipe(*secret);
-            }
-        }
-    }
-    return {};
 }
 
 }  // namespace
@@ -361,6 +333,8 @@ void Node::start_balancer(const replica::HostOptions& own, Callback<void(Result<
     options.notes_key_uses = config_.notes_key_uses;
     options.names_askers = config_.names_askers;
     options.region = config_.sqs_region;
+    options.signing_cert_url = config_.sns_signing_cert_url;
+    options.publish_waits = config_.emulator;
     options.compared_settings = config_.compared_settings;
     options.advertised_host = own.own.host;
     options.self = own.self;
@@ -419,6 +393,7 @@ Result<void> Node::start_door() {
     options.limits.idle_time = config_.http_idle_time;
     options.trusted_proxies = config_.trusted_proxies;
     if (config_.emulator) options.emulator_key_id = config_.admin_key_id;
+    options.enforces_policies = config_.sqs_enforces_policies;
     options.is_ready = [this] {
         if (storing()) host_->reporter().health().disk().probe();
         return reason_not_ready().empty();

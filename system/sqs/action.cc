@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "system/base/telemetry/log.h"
+#include "system/metadata/authorise.h"
 #include "system/metadata/validate.h"
 #include "system/sqs/actions.h"
 #include "system/sqs/message_id.h"
@@ -67,6 +69,7 @@ std::string Caller::url_of(std::string_view queue) const {
 
 std::string Caller::arn_of(std::string_view queue) const {
     const metadata::QueueName full = metadata::resolve_queue_name(queue, account);
+    if (metadata::is_topic_name(full.name)) return metadata::topic_arn(full, region);
     return fmt::format("arn:aws:sqs:{}:{}:{}", region, full.account, full.name);
 }
 
@@ -113,6 +116,10 @@ wire::Request Action::ask(std::string_view queue, wire::Operation operation) {
 Fault Action::misunderstood() {
     return fault_of(
         Error(ErrorCode::protocol_error, "the response is of an unexpected type").with_outcome(Outcome::unknown));
+}
+
+Fault invalid_action(std::string_view name) {
+    return {FaultKind::invalid_action, fmt::format("The action {} is not valid for this endpoint.", printable(name))};
 }
 
 bool is_queue_name(std::string_view name) { return metadata::validate_queue_name(name).has_value(); }

@@ -28,13 +28,14 @@ struct Caller {
     bool port_has_tls = false;      // this server ended TLS itself, so it has no port without
     uint32_t level = newest_level;  // the cluster's
     int64_t time_lead_ms = 0;       // of cluster time
+    bool enforces_policies = true;  // false: only their text is kept
 
     bool is_abroad() const { return !own_region.empty() && region != own_region; }
     int64_t timestamp_ms(ClusterTime time) const { return std::max<int64_t>(time.ms - time_lead_ms, 0); }
 
     // A queue of another account is called "ACCOUNT:NAME" here, as in native requests.
     std::string url_of(std::string_view queue) const;
-    std::string arn_of(std::string_view queue) const;
+    std::string arn_of(std::string_view queue) const;  // also of a topic, whose name has its mark
     // Returns nothing if that is not the ARN of a queue in the caller's region.
     std::optional<std::string> queue_of(std::string_view arn) const;
     std::string queue_in(std::string_view its_account, std::string_view queue) const;
@@ -89,6 +90,9 @@ struct ActionInfo {
 };
 // Returns null if neither SQS nor this part of STS has such an action.
 const ActionInfo* find_action(std::string_view name);
+
+// The fault for a name that is no action here.
+Fault invalid_action(std::string_view name);
 
 bool is_queue_name(std::string_view name);
 inline bool is_foreign(std::string_view queue) { return queue.find(':') != std::string_view::npos; }

@@ -25,6 +25,8 @@ std::map<std::string, std::string> read_tags(const Input& input, const Collectio
 std::unique_ptr<Action> send_message(const Scope& scope);
 std::unique_ptr<Action> send_message_batch(const Scope& scope);
 std::unique_ptr<Action> receive_message(const Scope& scope);
+// Shows messages without receiving them, in the form of a receive. Only the emulator has it.
+std::unique_ptr<Action> list_messages(const Scope& scope);
 // Returns the id of a group, of a deduplication or of an attempt, if it is given.
 std::optional<std::string_view> read_id(const Input& entry, std::string_view name);
 

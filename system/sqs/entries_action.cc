@@ -6,6 +6,12 @@
 
 namespace quern::sqs {
 
+Fault EntriesAction::invalid_entry_id(std::string_view) const {
+    return {FaultKind::invalid_batch_entry_id,
+            "A batch entry id can only contain alphanumeric characters, hyphens and underscores. It can be at most 80 "
+            "letters long."};
+}
+
 std::optional<Fault> EntriesAction::check_batch(const std::vector<Input>& entries) const {
     if (entries.empty()) {
         return Fault{FaultKind::empty_batch_request,
@@ -19,11 +25,7 @@ std::optional<Fault> EntriesAction::check_batch(const std::vector<Input>& entrie
     std::set<std::string_view> ids;
     for (const Input& entry : entries) {
         const std::string_view id = entry.text("Id").value_or("");
-        if (!is_name(id, 80, "-_")) {
-            return Fault{FaultKind::invalid_batch_entry_id,
-                         "A batch entry id can only contain alphanumeric characters, hyphens and underscores. It can "
-                         "be at most 80 letters long."};
-        }
+        if (!is_name(id, batch_entry_id_bytes_max, "-_")) return invalid_entry_id(id);
         if (!ids.insert(id).second)
             return Fault{FaultKind::batch_entry_ids_not_distinct, fmt::format("Id {} repeated.", id)};
     }
@@ -75,17 +77,18 @@ Action::Step EntriesAction::finish() {
         output_.end();
     }
     output_.end();
-    if (std::ranges::none_of(entries_, [](const Entry& entry) { return entry.fault.has_value(); })) return Done{};
-    static constexpr Collection failed{"Failed", "BatchResultErrorEntry"};
-    output_.begin(failed);
+    const auto has_failed = [](const Entry& entry) { return entry.fault.has_value(); };
+    if (!batch_->failed.wrapped && std::ranges::none_of(entries_, has_failed)) return Done{};
+    output_.begin(batch_->failed);
     for (const Entry& entry : entries_) {
         if (!entry.fault) continue;
-        const FaultInfo info = fault_info(entry.fault->kind);
+        const Fault fault = as_listed(*entry.fault);
+        const FaultInfo info = fault.info();
         output_.begin_item();
         output_.text("Id", entry.id);
         output_.flag("SenderFault", info.of_sender());
         output_.text("Code", info.code);
-        output_.text("Message", entry.fault->message);
+        output_.text("Message", fault.message);
         output_.end();
     }
     output_.end();

@@ -7,6 +7,7 @@
 namespace quern::sqs {
 
 constexpr size_t batch_entries_max = 10;
+constexpr size_t batch_entry_id_bytes_max = 80;
 
 class EntriesAction : public Action {
 public:
@@ -14,13 +15,14 @@ public:
     struct Batch {
         Collection entries;
         Collection successful;
+        Collection failed{"Failed", "BatchResultErrorEntry"};
     };
     // `batch` is null for one message; otherwise it outlives this object.
     EntriesAction(const Scope& scope, const Batch* batch) : Action(scope), batch_(batch) {}
 
     Step begin(const Input& input) final;
-    Step answered(const wire::Response& response) final;
-    Step refused(const Error& error) final;
+    Step answered(const wire::Response& response) override;
+    Step refused(const Error& error) override;
 
 protected:
     bool is_batch() const { return batch_ != nullptr; }
@@ -33,6 +35,9 @@ protected:
     virtual std::optional<Results> results(const wire::Response& response) = 0;
     // Translates the cluster's refusal of all of them.
     virtual Fault refusal_of_all(const Error& error) const { return fault_of(error); }
+    virtual Fault invalid_entry_id(std::string_view id) const;
+    // Returns an entry's fault as the list of failed entries shows it.
+    virtual Fault as_listed(const Fault& fault) const { return fault; }
     // Writes the result of one that has succeeded.
     virtual void write(size_t /*place*/) {}
 

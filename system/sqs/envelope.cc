@@ -23,13 +23,16 @@ http::Response response_of(const Envelope& envelope, int status, std::string bod
     return response;
 }
 
+std::string_view xml_namespace_of(const Envelope& envelope) {
+    if (envelope.api != nullptr) return envelope.api->xml_namespace;
+    return envelope.of_sts ? "https://sts.amazonaws.com/doc/2011-06-15/" : "http://queue.amazonaws.com/doc/2012-11-05/";
+}
+
 // The content may have megabytes, so it is copied only once.
 std::string xml_document(const Envelope& envelope, std::string_view root, std::string_view before,
                          std::string_view content, std::string_view after) {
-    std::string text = fmt::format(
-        R"(<?xml version="1.0"?><{}Response xmlns="{}">{})", root,
-        envelope.of_sts ? "https://sts.amazonaws.com/doc/2011-06-15/" : "http://queue.amazonaws.com/doc/2012-11-05/",
-        before);
+    std::string text =
+        fmt::format(R"(<?xml version="1.0"?><{}Response xmlns="{}">{})", root, xml_namespace_of(envelope), before);
     const std::string end = fmt::format("{}</{}Response>", after, root);
     text.reserve(text.size() + content.size() + end.size());
     text.append(content).append(end);
@@ -39,15 +42,17 @@ std::string xml_document(const Envelope& envelope, std::string_view root, std::s
 std::string query_failure(const Envelope& envelope, const Fault& fault, std::string_view side) {
     const bool is_xml = envelope.format == Format::xml;
     if (is_xml && fault.kind == FaultKind::unknown_operation) return "<UnknownOperationException/>";
+    const bool of_sqs = envelope.api == nullptr;
     Output error(envelope.format);
     error.text("Type", side);
-    error.text("Code", fault_info(fault.kind).code);
-    error.text("Message", fault.kind == FaultKind::queue_does_not_exist
+    error.text("Code", fault.info().code);
+    error.text("Message", of_sqs && fault.kind == FaultKind::queue_does_not_exist
                               ? "The specified queue does not exist for this wsdl version."
                               : fault.message);
     if (!is_xml) return fmt::format(R"({{"Error":{},"RequestId":"{}"}})", error.take(), envelope.request_id);
-    return xml_document(envelope, "Error", "<Error>", error.take(),
-                        fmt::format("<Detail/></Error><RequestId>{}</RequestId>", envelope.request_id));
+    return xml_document(
+        envelope, "Error", "<Error>", error.take(),
+        fmt::format("{}</Error><RequestId>{}</RequestId>", of_sqs ? "<Detail/>" : "", envelope.request_id));
 }
 
 }  // namespace
@@ -72,8 +77,9 @@ http::Response Envelope::success(std::string_view action, std::optional<std::str
     return response_of(*this, 200, xml_document(*this, action, before, std::move(result).value_or(""), after));
 }
 
-http::Response Envelope::failure(const Fault& fault) const {
-    const FaultInfo info = fault_info(fault.kind);
+http::Response Envelope::failure(const Fault& given) const {
+    const Fault fault = api != nullptr ? api->reword(given) : given;
+    const FaultInfo info = fault.info();
     const std::string_view side = info.of_sender() ? "Sender" : "Receiver";
     http::Response response = response_of(*this, info.status, {});
     if (protocol == Protocol::json) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "system/http/message.h"
-#include "system/sqs/fault.h"
+#include "system/sqs/api.h"
 #include "system/sqs/protocol.h"
 
 namespace quern::sqs {
@@ -20,6 +20,7 @@ struct Envelope {
     Format format;
     std::string request_id;
     bool of_sts = false;
+    const Api* api = nullptr;  // static; null: SQS or STS
 };
 
 }  // namespace quern::sqs

@@ -5,11 +5,19 @@
 #include "system/base/checksum.h"
 #include "system/base/feature_level.h"
 #include "system/base/planted/planted_bug.h"
-#include "system/base/telemetry/log.h"
 #include "system/base/typed_words.h"
+#include "system/metadata/validate.h"
+#include "system/sqs/actions.h"
 #include "system/sqs/queue_url.h"
 
 namespace quern::sqs {
+
+namespace {
+
+// Where LocalStack, and so the emulator, shows a queue's messages.
+constexpr std::string_view listing_path = "/_aws/sqs/messages";
+
+}  // namespace
 
 Checked<Parameter> Exchange::read_parameters(const http::Request& request) const {
     if (envelope_.protocol == Protocol::json) return parse_json(request.body);
@@ -24,6 +32,8 @@ Checked<Parameter> Exchange::read_parameters(const http::Request& request) const
 }
 
 Checked<void> Exchange::choose_action(const http::Request& request, const Input& input) {
+    if (envelope_.api != nullptr) return choose_other_action(input);
+    if (caller_.emulator && request.path.starts_with(listing_path)) return choose_listing(request, input);
     constexpr std::string_view prefix = "AmazonSQS.";
     std::string_view name;
     if (const std::optional<std::string_view> target = request.header("x-amz-target")) {
@@ -38,16 +48,37 @@ Checked<void> Exchange::choose_action(const http::Request& request, const Input&
     const bool for_queue = info_ != nullptr && info_->target <= ActionInfo::Target::queue;
     if (info_ == nullptr || envelope_.of_sts != (info_->target == ActionInfo::Target::identity) ||
         (!for_queue && parse_queue_url(request.path) && name != "GetQueueUrl")) {
-        return refuse(FaultKind::invalid_action,
-                      fmt::format("The action {} is not valid for this endpoint.", printable(name)));
+        return tl::unexpected(invalid_action(name));
     }
     return for_queue ? choose_queue(request, input) : Checked<void>();
+}
+
+Checked<void> Exchange::choose_other_action(const Input& input) {
+    if (envelope_.protocol != Protocol::query)
+        return refuse(FaultKind::invalid_action, "This service takes a form with an Action, and no X-Amz-Target.");
+    const std::string_view name = input.text("Action").value_or("");
+    if (name.empty()) return refuse(FaultKind::unknown_operation, "The request does not specify an action.");
+    return envelope_.api->choose(name, input, caller_, queue_).map([this](const ActionInfo* info) { info_ = info; });
+}
+
+// The queue is named by QueueUrl, or by a path that goes on with "/REGION/ACCOUNT/NAME". An SDK may use the path as
+// its endpoint for ReceiveMessage.
+Checked<void> Exchange::choose_listing(const http::Request& request, const Input& input) {
+    static constexpr ActionInfo listing{"ReceiveMessage", ActionInfo::Target::shared_queue, true, list_messages};
+    const std::string_view name = request.header("x-amz-target").value_or(input.text("Action").value_or(listing.name));
+    if (!name.ends_with(listing.name)) return tl::unexpected(invalid_action(name));
+    info_ = &listing;
+    const std::string_view rest = request.path.substr(std::min(listing_path.size() + 1, request.path.size()));
+    const std::string_view region = rest.substr(0, rest.find('/'));
+    if (std::ranges::count(rest, '/') >= 2 && metadata::validate_region(region)) caller_.region = region;
+    return choose_queue(request, input);
 }
 
 // A request path that is not a queue's is the endpoint's, such as "/" or "/sqs".
 Checked<void> Exchange::choose_queue(const http::Request& request, const Input& input) {
     const std::optional<std::string_view> given = input.text("QueueUrl");
-    const std::optional<QueueUrl> url = parse_queue_url(given.value_or(request.path));
+    const std::optional<QueueUrl> url =
+        (caller_.emulator ? parse_lenient_queue_url : parse_queue_url)(given.value_or(request.path));
     if (!url) return tl::unexpected(given.value_or("").empty() ? missing("QueueUrl") : no_such_queue());
     const std::string& account = url->account.empty() ? caller_.account : url->account;
     if (account != caller_.account && info_->target != ActionInfo::Target::shared_queue) {
@@ -86,6 +117,7 @@ Exchange::Step Exchange::resume(const Result<wire::Response>& answer) {
 Exchange::Step Exchange::take(Action::Step step) {
     if (auto* request = std::get_if<wire::Request>(&step)) {
         if (!PLANTED(regions_share_queues)) caller_.add_region(*request);
+        request->is_topic = envelope_.api != nullptr;
         return std::move(*request);
     }
     if (const auto* fault = std::get_if<Fault>(&step)) return envelope_.failure(*fault);

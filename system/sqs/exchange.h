@@ -30,6 +30,8 @@ public:
 private:
     Checked<Parameter> read_parameters(const http::Request& request) const;
     Checked<void> choose_action(const http::Request& request, const Input& input);
+    Checked<void> choose_other_action(const Input& input);
+    Checked<void> choose_listing(const http::Request& request, const Input& input);
     Checked<void> choose_queue(const http::Request& request, const Input& input);
     Step take(Action::Step step);
 

@@ -99,8 +99,9 @@ Fault not_served(std::string_view service) {
     std::string name = printable(service);
     for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     return {FaultKind::invalid_action,
-            fmt::format("{0} is not served here: this endpoint serves only SQS, and the request is signed for '{1}' "
-                        "instead of 'sqs'. If AWS_ENDPOINT_URL sends {0} calls here, set AWS_ENDPOINT_URL_SQS instead.",
+            fmt::format("{0} is not served here: this endpoint serves only SQS and SNS, and the request is signed for "
+                        "'{1}'. If AWS_ENDPOINT_URL sends {0} calls here, set AWS_ENDPOINT_URL_SQS and "
+                        "AWS_ENDPOINT_URL_SNS instead.",
                         name, printable(service))};
 }
 

@@ -53,6 +53,9 @@ struct Fault {
     std::string message;               // what it quotes from a request has passed through printable()
     ErrorCode native = ErrorCode::ok;  // the cluster's own code, if the error is from there
     Outcome outcome = Outcome::not_applied;
+    const FaultInfo* own = nullptr;  // static: the code and status of another API (api.h)
+
+    FaultInfo info() const { return own != nullptr ? *own : fault_info(kind); }
 };
 
 template <typename T>
@@ -67,7 +70,7 @@ Fault invalid_value(std::string_view parameter, std::string_view value, std::str
 Fault unsupported(std::string_view what);
 // "Invalid value for the parameter N. Reason: R"
 Fault invalid_attribute(std::string_view name, std::string_view reason = {});
-// For a request that is signed for another service of AWS, such as "sns".
+// For a request that is signed for another service of AWS, such as "s3".
 Fault not_served(std::string_view service);
 // Translates an error of the cluster.
 Fault fault_of(const Error& error);

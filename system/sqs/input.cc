@@ -55,7 +55,8 @@ std::optional<int64_t> Input::number(std::string_view name, const Range& range) 
 
 std::vector<Input> Input::list(const Collection& names) const {
     const bool query = protocol_ == Protocol::query;
-    const Parameter* found = find(query ? names.item : names.json);
+    const Parameter* found = find(query && !names.wrapped ? names.item : names.json);
+    if (found != nullptr && query && names.wrapped) found = at(*found).find(names.item);
     if (found == nullptr) return {};
     // In a form one item may come without a number, and an empty list as an empty text.
     std::map<int64_t, const Parameter*> numbered;
@@ -69,7 +70,7 @@ std::vector<Input> Input::list(const Collection& names) const {
             is_list = false;
         }
     }
-    if (!is_list) complain(wrong_shape(query ? names.item : names.json, "a list"));
+    if (!is_list) complain(wrong_shape(query && !names.wrapped ? names.item : names.json, "a list"));
     std::vector<Input> items;
     for (const auto& [number, item] : numbered) items.push_back(at(*item));
     return items;
@@ -93,9 +94,9 @@ std::map<std::string_view, Input> Input::map(const Collection& names) const {
     static const Parameter no_value{"", {}};
     for (const Input& pair : list(names)) {
         const std::string_view key = pair.text(names.key).value_or("");
-        const Parameter* value = pair.find("Value");
+        const Parameter* value = pair.find(names.value);
         if (pairs.emplace(key, at(value != nullptr ? *value : no_value)).second) continue;
-        complain(invalid_value(names.item, key, "It is given twice."));
+        complain(invalid_value(names.wrapped ? names.json : names.item, key, "It is given twice."));
     }
     return pairs;
 }

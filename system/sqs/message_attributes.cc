@@ -10,6 +10,7 @@ namespace quern::sqs {
 
 namespace {
 
+constexpr size_t trace_bytes_max = 256;
 constexpr Collection user_attributes{"MessageAttributes", "MessageAttribute", "Name"};
 constexpr Collection system_attributes{"MessageSystemAttributes", "MessageSystemAttribute", "Name"};
 
@@ -44,6 +45,11 @@ AttributeList read_list(const Input& input, bool of_system) {
 
 MessageAttributes read_message_attributes(const Input& input) {
     return {read_list(input, false), read_list(input, true)};
+}
+
+AttributeList trace_attributes(const std::string& header) {
+    if (header.empty() || header.size() > trace_bytes_max || !is_text(header)) return {};
+    return {{"AWSTraceHeader", "String", header}};
 }
 
 std::string md5_of(const AttributeList& attributes) {

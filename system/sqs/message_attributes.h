@@ -12,6 +12,8 @@ using wire::MessageAttribute;
 using wire::MessageAttributes;
 
 MessageAttributes read_message_attributes(const Input& input);
+// Returns the system attribute for the header X-Amzn-Trace-Id; nothing if that is empty, long or no text.
+AttributeList trace_attributes(const std::string& header);
 
 // Returns the digest by which SDKs check attributes.
 std::string md5_of(const AttributeList& attributes);

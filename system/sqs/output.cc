@@ -92,8 +92,9 @@ void Output::number(std::string_view name, uint64_t value) {
 
 void Output::begin(const Collection& names) {
     open_.push_back({&names, false});
+    if (!json_ && names.wrapped) text_.append("<").append(names.json).append(">");
     if (!json_) return;
-    json_name(pairs_ && !names.query_json.empty() ? names.query_json : names.json);
+    json_name(item_names_ ? names.item : pairs_ && !names.query_json.empty() ? names.query_json : names.json);
     text_ += pairs_ || names.key.empty() ? '[' : '{';
 }
 
@@ -104,19 +105,21 @@ void Output::open_item(std::string_view key) {
         json_name({});
         text_ += '{';
         text(names.key, key);
-        return json_name("Value");
+        return json_name(names.value);
     }
     if (json_) return json_name(key);
     text_.append("<").append(names.item).append(">");
     if (key.empty()) return;
     text(names.key, key);
-    text_ += "<Value>";
+    text_.append("<").append(names.value).append(">");
 }
 
 void Output::close_item() {
     const Collection& names = *open_.back().names;
     if (pairs_ && !names.key.empty()) text_ += '}';
-    if (!json_) text_.append(names.key.empty() ? "</" : "</Value></").append(names.item).append(">");
+    if (json_) return;
+    if (!names.key.empty()) text_.append("</").append(names.value).append(">");
+    text_.append("</").append(names.item).append(">");
 }
 
 void Output::item(std::string_view value, std::string_view key) {
@@ -135,6 +138,7 @@ void Output::end() {
     const Open last = open_.back();
     if (json_) text_ += last.item || (!pairs_ && !last.names->key.empty()) ? '}' : ']';
     if (last.item) close_item();
+    if (!last.item && !json_ && last.names->wrapped) text_.append("</").append(last.names->json).append(">");
     open_.pop_back();
 }
 

@@ -16,6 +16,9 @@ public:
     // Makes room for a result of about this size, so that it is not copied while it grows.
     void reserve(size_t bytes) { text_.reserve(bytes); }
 
+    // From now on, JSON for the Query protocol calls each list as XML calls its items. LocalStack does that.
+    void name_lists_as_xml() { item_names_ = pairs_; }
+
     // Members of the result, or of an item that was begun.
     void text(std::string_view name, std::string_view value);
     void flag(std::string_view name, bool value);
@@ -45,6 +48,7 @@ private:
 
     bool json_;
     bool pairs_;  // JSON has a map as a list of pairs, as XML does
+    bool item_names_ = false;
     std::string text_;
     std::vector<Open> open_;
 };

@@ -99,6 +99,7 @@ std::optional<Fault> read_policy(std::string_view text, const Caller& caller, st
     }
     size_t number = 0;
     for (const Json& statement : statements) {
+        if (!caller.enforces_policies) break;
         ++number;
         auto reading = interpret_statement(statement, scope_of(*document, caller, queue));
         if (reading) {

@@ -25,6 +25,9 @@ struct Collection {
     std::string_view item;
     std::string_view key{};         // empty: it is a list
     std::string_view query_json{};  // in that format; empty: as `json`
+    // As in SNS, a form and XML have the items inside an element that is called `json`.
+    bool wrapped = false;
+    std::string_view value = "Value";  // the other half of a pair
 };
 
 }  // namespace quern::sqs

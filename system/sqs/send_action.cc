@@ -11,7 +11,6 @@ namespace quern::sqs {
 namespace {
 
 constexpr size_t batch_bytes_max = 1024 * 1024;
-constexpr size_t trace_bytes_max = 256;
 
 Fault invalid_characters() {
     return {FaultKind::invalid_message_contents,
@@ -89,8 +88,7 @@ private:
     // not count toward a queue's lower limit (queue/messages/trace_header.h).
     void add_trace(Message& message) {
         std::string bytes;
-        if (!caller_.trace.empty() && caller_.trace.size() <= trace_bytes_max && is_text(caller_.trace))
-            wire::encode({{}, {{"AWSTraceHeader", "String", caller_.trace}}}, bytes);
+        wire::encode({{}, trace_attributes(caller_.trace)}, bytes);
         if (message.counted_bytes + bytes.size() <= batch_bytes_max) message.behind_body += bytes;
     }
 

@@ -98,7 +98,23 @@ Checked<Claim> find_claim(const http::Request& request, const Fields& query) {
     return claim;
 }
 
-bool is_served(std::string_view service) { return service == "sqs" || service == "sts"; }
+bool is_served(std::string_view service) { return service == "sqs" || service == "sns" || service == "sts"; }
+
+// Tells by its form which service an unsigned request is for.
+std::string_view service_of_form(const http::Request& request) {
+    const auto has = [&request](std::string_view field) {
+        const auto is_in = [field](std::string_view form) {
+            return form.starts_with(field) || form.find(fmt::format("&{}", field)) != form.npos;
+        };
+        return is_in(request.query) || is_in(request.body);
+    };
+    if (request.header("x-amz-target")) return "sqs";
+    if (has("Action=GetCallerIdentity")) return "sts";
+    constexpr std::array<std::string_view, 8> of_sns{
+        "Version=2010-03-31", "TopicArn=",          "TargetArn=",        "SubscriptionArn=",
+        "ResourceArn=",       "Action=CreateTopic", "Action=ListTopics", "Action=ListSubscriptions"};
+    return std::ranges::any_of(of_sns, has) ? "sns" : "sqs";
+}
 
 Checked<Credential> read_credential(const Claim& claim) {
     const std::vector<std::string_view> parts = split(claim.credential, '/');
@@ -217,14 +233,8 @@ Checked<Credential> claimed_scope(const http::Request& request) {
     const std::string_view text = request.header("authorization").value_or(in_query);
     const size_t end = text.rfind(fmt::format("/{}", terminator));
     const std::vector<std::string_view> parts = split(text.substr(0, end), '/');
-    if (end == std::string_view::npos || parts.size() < 3) {
-        const auto asks_identity = [](std::string_view form) {
-            return form.starts_with("Action=GetCallerIdentity") || form.find("&Action=GetCallerIdentity") != form.npos;
-        };
-        const bool of_sts =
-            !request.header("x-amz-target") && (asks_identity(request.query) || asks_identity(request.body));
-        return Credential{{}, {}, {}, of_sts ? "sts" : "sqs"};
-    }
+    if (end == std::string_view::npos || parts.size() < 3)
+        return Credential{{}, {}, {}, std::string(service_of_form(request))};
     const std::string_view region = parts[parts.size() - 2];
     if (!is_served(parts.back())) return tl::unexpected(not_served(parts.back()));
     return Credential{{}, {}, std::string(metadata::validate_region(region) ? region : ""), std::string(parts.back())};

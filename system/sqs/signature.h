@@ -16,7 +16,7 @@ struct Credential {
     std::string key_id;
     std::string date;  // YYYYMMDD
     std::string region;
-    std::string service;  // sqs or sts
+    std::string service;  // sqs, sns or sts
     bool operator==(const Credential&) const = default;
 };
 

@@ -55,14 +55,10 @@ public:
         if (status == nullptr) return misunderstood();
         if (status->record.tags.empty()) return Done{};
         output_.begin(tag_map);
-        for (const auto& [key, value] : status->record.tags) output_.item(as_sqs_text(value), as_sqs_text(key));
+        for (const auto& [key, value] : status->record.tags) output_.item(readable_text(value), readable_text(key));
         output_.end();
         return Done{};
     }
-
-private:
-    // Native clients may use characters that XML has not.
-    static std::string as_sqs_text(const std::string& bytes) { return is_text(bytes) ? bytes : printable(bytes, 1024); }
 };
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "system/base/telemetry/log.h"
+
 namespace quern::sqs {
 
 namespace {
@@ -15,6 +17,8 @@ std::optional<int64_t> parse_integer(std::string_view text) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
+
+std::string readable_text(const std::string& bytes) { return is_text(bytes) ? bytes : printable(bytes, 1024); }
 
 std::string hex(ByteSpan bytes) {
     std::string text(bytes.size() * 2, '0');

@@ -22,6 +22,9 @@ using wire::is_text;
 // Reads a whole decimal number that may be negative.
 std::optional<int64_t> parse_integer(std::string_view text);
 
+// Returns the bytes, with escapes if they are no text. Native clients may store characters that XML does not have.
+std::string readable_text(const std::string& bytes);
+
 std::string hex(ByteSpan bytes);
 // Writes 128 bits as a UUID is written.
 std::string uuid_text(uint64_t high, uint64_t low);

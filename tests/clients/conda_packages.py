@@ -6,6 +6,8 @@ import sys
 
 PACKAGES = ["opentofu", "terraform-provider-aws", "celery>=5.6", "boto3", "pycurl", "minio-server"]
 SKIPPED = 77
+# conda-forge's provider lies under Terraform's name for it.
+PROVIDER = 'terraform {\n  required_providers {\n    aws = { source = "registry.terraform.io/hashicorp/aws" }\n  }\n}\n'
 
 
 def conda_prefix(build):

@@ -43,12 +43,15 @@ inline wire::Response answer_to(const wire::Request& request) {
 }
 
 // Returns the body of the response.
-inline std::string exchange_all(const http::Request& request) {
-    sqs::Exchange exchange({UserId(1), "u", "000000000000", "r", "sqs", "http://h"}, sqs::Envelope(request, "id"));
+inline std::string exchange_all(const http::Request& request, const sqs::Api* api = nullptr,
+                                wire::Response (*cluster)(const wire::Request&) = answer_to) {
+    sqs::Envelope envelope(request, "id");
+    envelope.api = api;
+    sqs::Exchange exchange({UserId(1), "u", "000000000000", "r", api != nullptr ? "sns" : "sqs", "http://h"}, envelope);
     sqs::Exchange::Step step = exchange.begin(request);
     for (int asked = 0; std::holds_alternative<wire::Request>(step); ++asked) {
         if (asked == 4) std::abort();  // StartMessageMoveTask asks most often
-        step = exchange.resume(answer_to(std::get<wire::Request>(step)));
+        step = exchange.resume(cluster(std::get<wire::Request>(step)));
     }
     std::string& body = std::get<http::Response>(step).body;
     if (!sqs::is_text(body)) std::abort();

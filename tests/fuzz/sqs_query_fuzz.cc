@@ -1,5 +1,6 @@
 // Fuzzes the parameters of all actions in the Query protocol. The input is the form, perhaps after a line with the
 // path and the query string.
+#include "system/sqs/queue_url.h"
 #include "tests/fuzz/sqs_exchange.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -12,5 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     request.query = std::string_view(target).substr(std::min(mark + 1, target.size()));
     request.body = bytes.substr(line + 1);
     quern::fuzz::exchange_all(request);
+    const auto url = quern::sqs::parse_lenient_queue_url(target);
+    if (url && !quern::sqs::is_queue_name(url->name)) std::abort();
     return 0;
 }

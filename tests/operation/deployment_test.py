@@ -13,7 +13,7 @@ from proxies import Nginx, add_shared_name, trust_proxy
 from site_of_nodes import PROGRAMS, SOURCE, SiteTest, until
 
 sys.path.append(str(SOURCE / "tests/clients"))
-from conda_packages import conda_prefix  # noqa: E402
+from conda_packages import PROVIDER, conda_prefix  # noqa: E402
 from npm_packages import node_modules  # noqa: E402
 from recipes import blocks, recipe  # noqa: E402
 
@@ -21,8 +21,6 @@ JOBS_PER_STEP = 1000  # for each of the two consumers
 STEPS = 5
 SQS_PORT = 9324
 
-# conda-forge's provider lies under Terraform's name for it.
-PROVIDER = 'terraform {\n  required_providers {\n    aws = { source = "registry.terraform.io/hashicorp/aws" }\n  }\n}\n'
 # Both producers read a job's number from each line of their input.
 CELERY = """
 @app.task(name="record")

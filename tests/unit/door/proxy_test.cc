@@ -188,7 +188,8 @@ TEST(DoorEmulator, any_credentials_or_none_act_as_the_administrator) {
     EXPECT_TRUE(unsigned_call(arn, "Authorization: Bearer x\r\n").says("arn:aws:sqs:here:"));
     EXPECT_TRUE(unsigned_call(arn, signed_for("there/sqs")).says("NonExistentQueue"));
     EXPECT_TRUE(unsigned_call("/?Action=GetCallerIdentity").says("user/admin"));
-    EXPECT_TRUE(unsigned_call("/?Action=ListTopics", signed_for("here/sns")).says("SNS"));
+    EXPECT_TRUE(unsigned_call("/?Action=ListTopics", signed_for("here/sns")).says("<Topics>"));
+    EXPECT_TRUE(unsigned_call("/", signed_for("here/s3")).says("S3 is not served"));
     EXPECT_EQ(SqsClient(site, 2, {"test", "test"}).create().status, 403) << "the other nodes are no emulators";
 }
 

@@ -20,6 +20,12 @@ public:
                           Envelope(request, "id"));
         step_ = exchange_->begin(request);
     }
+    // `api` is null for SQS.
+    Asking(const http::Request& request, Caller caller, const Api* api) {
+        Envelope envelope(request, "id");
+        envelope.api = api;
+        step_ = exchange_.emplace(std::move(caller), std::move(envelope)).begin(request);
+    }
 
     bool asks() const { return std::holds_alternative<wire::Request>(step_); }
     const wire::Request& request() const { return std::get<wire::Request>(step_); }
