@@ -18,6 +18,14 @@ Result<metadata::Catalogue> catalogue_in(Store& store, const Manifest& manifest)
     return catalogue;
 }
 
+// Exactly the messages of topics have recipients, and those are subscriptions of that topic.
+bool has_known_recipients(const queue::SavedMessage& message, const metadata::QueueRecord& record) {
+    const auto is_known = [&record](const queue::SavedRecipient& one) {
+        return record.find_subscription(one.subscription) != nullptr;
+    };
+    return message.recipients.empty() != record.is_topic() && std::ranges::all_of(message.recipients, is_known);
+}
+
 }  // namespace
 
 Uuid founding_of(const metadata::Catalogue& catalogue) {
@@ -34,6 +42,18 @@ Result<void> find_founding(Store& store, Manifest& manifest) {
 
 bool are_of_one_cluster(const Manifest& one, const Manifest& other) {
     return one.cluster == other.cluster && (one.founding == other.founding || !one.founding || !other.founding);
+}
+
+void count_records(const metadata::Catalogue& catalogue, Manifest& manifest) {
+    manifest.queues = catalogue.queue_count();
+    manifest.topics = catalogue.topic_count();
+    manifest.users = catalogue.user_count();
+}
+
+std::string kind_and_name(const metadata::QueueName& name) {
+    const metadata::QueueName shown{name.account, std::string(metadata::without_topic_mark(name.name))};
+    return (metadata::is_topic_name(name.name) ? "topic " : "queue ") +
+           (name.account == metadata::default_account ? shown.name : shown.in_full());
 }
 
 Result<Contents> Contents::open(Store& store, ClusterTime cut) {
@@ -83,7 +103,8 @@ Result<void> Contents::visit(const Visit& visit, const metadata::QueueRecord* on
         const auto fits = [&](const queue::SavedMessage& message) {
             const metadata::QueueRecord* record = catalogue_.find_queue(message.id.queue);
             return record != nullptr && record->state == metadata::QueueStateKind::active && page.covers(record->id) &&
-                   std::exchange(last[record->id], message.id.seq) < message.id.seq;
+                   std::exchange(last[record->id], message.id.seq) < message.id.seq &&
+                   has_known_recipients(message, *record);
         };
         if (!std::ranges::all_of(*messages, fits))
             return damaged(*store_, data_name(page.sha256) + " is inconsistent with the rest of the backup");

@@ -7,6 +7,7 @@
 #include "system/backup/contents.h"
 #include "system/backup/cut.h"
 #include "system/backup/prune_markers.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/catalogue.h"
 #include "system/queue/receipt.h"
 #include "system/queue/snapshot/backup_page.h"
@@ -64,7 +65,8 @@ private:
     }
     Result<void> copy_page(GroupId group, ByteSpan page);
     const metadata::QueueRecord* active(QueueId queue) const;
-    Result<bool> has_arrived(const queue::SavedMessage& message);
+    Result<bool> has_arrived(MessageSeq seq, QueueId source, QueueId target_id, uint64_t batch);
+    Result<bool> trim_recipients(queue::SavedMessage& message, const metadata::QueueRecord& topic);
 
     Calls& calls_;
     Store& store_;
@@ -74,7 +76,7 @@ private:
     std::vector<StoredFile> added_;
     Cut cut_;
     metadata::Catalogue catalogue_;
-    std::map<QueueId, MessageSeq> arrived_;  // of each queue that has a batch under way
+    std::map<QueueId, MessageSeq> arrived_;  // of each queue or subscription that has a batch under way
     Instant next_read_;
     int damage_waits_ = 0;
     bool store_failed_ = false;
@@ -157,8 +159,7 @@ Result<void> Copy::copy_catalogue() {
             return fail(ErrorCode::not_found,
                         fmt::format("group {} was created just before the backup point", group.id.value));
     }
-    created_.manifest.queues = catalogue_.queue_count();
-    created_.manifest.users = catalogue_.user_count();
+    count_records(catalogue_, created_.manifest);
     return {};
 }
 
@@ -168,17 +169,29 @@ const metadata::QueueRecord* Copy::active(QueueId queue) const {
 }
 
 // True if the message was on its way to another queue, which had taken it in at the cut.
-Result<bool> Copy::has_arrived(const queue::SavedMessage& message) {
-    const metadata::QueueRecord* target = active(message.target);
+Result<bool> Copy::has_arrived(MessageSeq seq, QueueId source, QueueId target_id, uint64_t batch) {
+    const metadata::QueueRecord* target = active(target_id);
     if (target == nullptr) return false;
-    if (!arrived_.contains(message.id.queue)) {
-        const auto arrival = body_of<wire::CutResponse>(calls_.ask(
-            cut_.step(wire::CutRequest::Step::arrival, target->group, target->id, message.batch, message.id.queue)
-                .operation));
+    if (!arrived_.contains(source)) {
+        const auto arrival = body_of<wire::CutResponse>(
+            calls_.ask(cut_.step(wire::CutRequest::Step::arrival, target->group, target->id, batch, source).operation));
         if (!arrival) return fail(arrival.error());
-        arrived_[message.id.queue] = MessageSeq(arrival->number);
+        arrived_[source] = MessageSeq(arrival->number);
     }
-    return message.id.seq <= arrived_.at(message.id.queue);
+    return seq <= arrived_.at(source);
+}
+
+// Removes the recipients whose queues had the message at the cut, and returns true if none is left. A subscription that
+// the catalogue lacks was created after the cut, by the clock of group 0, since none is removed during a backup.
+Result<bool> Copy::trim_recipients(queue::SavedMessage& message, const metadata::QueueRecord& topic) {
+    for (const queue::SavedRecipient& one : std::exchange(message.recipients, {})) {
+        if (topic.find_subscription(one.subscription) == nullptr) continue;
+        const QueueId source = PLANTED(backup_arrivals_by_topic) ? topic.id : QueueId(one.subscription.value);
+        const Result<bool> arrived = has_arrived(message.id.seq, source, one.target, one.batch);
+        if (!arrived) return fail(arrived.error());
+        if (!*arrived) message.recipients.push_back({one.subscription, one.raw});
+    }
+    return message.recipients.empty();
 }
 
 // A group may still have queues that are deleted, or copies of those that have moved. The catalogue says which count.
@@ -190,7 +203,9 @@ Result<void> Copy::copy_page(GroupId group, ByteSpan page) {
     for (queue::SavedMessage& message : *messages) {
         const metadata::QueueRecord* record = active(message.id.queue);
         if (record == nullptr || record->group != group) continue;
-        const Result<bool> arrived = has_arrived(message);
+        const Result<bool> arrived = record->is_topic()
+                                         ? trim_recipients(message, *record)
+                                         : has_arrived(message.id.seq, record->id, message.target, message.batch);
         if (!arrived) return fail(arrived.error());
         if (*arrived) continue;
         message.target = {};
@@ -223,9 +238,9 @@ Result<wire::CutResponse> Copy::read_past_damage(const Reading& reading) {
         const metadata::QueueName name{record->name.account, std::string(record->whole_name())};
         if (!options_.on_damaged) {
             return fail(
-                Error(ErrorCode::corrupt, fmt::format("no running replica can read message {} of queue {}; start the "
+                Error(ErrorCode::corrupt, fmt::format("no running replica can read message {} of {}; start the "
                                                       "nodes that are down, or skip such messages with --skip-damaged",
-                                                      queue::message_id_to_text(id), name.name))
+                                                      queue::message_id_to_text(id), kind_and_name(name)))
                     .with_outcome(Outcome::not_applied)
                     .with_advice());
         }

@@ -42,7 +42,8 @@ std::optional<std::string> region_difference(const Contents& contents, const std
     for (const metadata::QueueRecord* queue : restored_queues(contents.catalogue())) {
         const bool needs_one = queue->name.has_region() || !conditions_on("aws:requestedregion", *queue).empty();
         if (region.empty() ? needs_one : queue->name.account.starts_with(region + ':'))
-            return differs("another region, as queue " + queue->name.in_full() + " shows");
+            return differs(fmt::format("another region, as {} {}:{} shows", queue->is_topic() ? "topic" : "queue",
+                                       queue->name.account, metadata::without_topic_mark(queue->name.name)));
     }
     return std::nullopt;
 }
@@ -131,7 +132,7 @@ std::vector<std::string> queues_with_old_user_ids(const metadata::Catalogue& old
             });
         };
         if (std::ranges::any_of(conditions_on("aws:userid", *queue), decides_otherwise))
-            names.push_back(queue->name.name);
+            names.push_back(queue->is_topic() ? kind_and_name(queue->name) : queue->name.name);
     }
     return names;
 }

@@ -16,6 +16,8 @@ using Json = nlohmann::json;
 
 constexpr uint64_t manifest_format = 1;
 constexpr uint64_t sealed_manifest_format = 2;
+constexpr uint64_t topics_manifest_format =
+    3;  // so that no earlier release takes such a backup for one of queues alone
 
 // The library's parser does not recurse, but its writer does.
 Json shallow_json(std::string_view text) {
@@ -52,6 +54,7 @@ Manifest manifest_in(const Json& json) {
                       json.at("queues"),         json.at("users"),           json.at("messages"),
                       json.at("bytes")};
     manifest.left_out = json.value("left_out", uint64_t{0});
+    manifest.topics = json.value("topics", uint64_t{0});
     if (json.contains("founding")) manifest.founding = id_in(json.at("founding"));
     if (json.contains("region")) manifest.settings.region = json.at("region").get<std::string>();
     if (json.contains("settings")) json.at("settings").get_to(manifest.settings.others);
@@ -69,21 +72,22 @@ std::string with_checksum(Json json) {
     return json.dump() + "\n";
 }
 
-// Calls `read` if the text is intact and has this format.
+// Calls `read` if the text is intact and has this format. The two plain formats count as one.
 template <typename Read>
 std::invoke_result_t<Read, Json> read_checked(std::string_view text, uint64_t format, Read read) {
     try {
         Json json = shallow_json(text);
         // A later format may have another checksum.
-        if (!json.contains("sha256") && json.at("format").get<uint64_t>() > sealed_manifest_format)
+        if (!json.contains("sha256") && json.at("format").get<uint64_t>() > topics_manifest_format)
             return made_by_newer_version();
         const std::string checksum = json.at("sha256").get<std::string>();
         json.erase("sha256");
         if (sha256_text(json.dump()) != checksum) return fail(ErrorCode::corrupt, "its manifest fails its checksum");
         const Json& found = json.at("format");
-        if (found == format) return read(json);
+        const bool is_plain = found == manifest_format || found == topics_manifest_format;
+        if (format == manifest_format ? is_plain : found == format) return read(json);
         const bool is_sealed = found == sealed_manifest_format && json.contains("sealed");
-        if (!is_sealed && found != manifest_format) return made_by_newer_version();
+        if (!is_sealed && !is_plain) return made_by_newer_version();
         return fail(
             Error(ErrorCode::invalid_argument, is_sealed ? "the backups in this location are encrypted; pass --key-file"
                                                          : "this location has a backup that is not encrypted; "
@@ -135,6 +139,7 @@ std::string to_json(const Manifest& manifest) {
     if (manifest.settings.region) json["region"] = *manifest.settings.region;
     if (!manifest.settings.others.empty()) json["settings"] = manifest.settings.others;
     if (manifest.left_out > 0) json["left_out"] = manifest.left_out;
+    if (manifest.topics > 0) json.update({{"format", topics_manifest_format}, {"topics", manifest.topics}});
     return with_checksum(std::move(json));
 }
 

@@ -11,6 +11,7 @@
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/validate.h"
+#include "system/queue/label.h"
 
 namespace quern::backup {
 
@@ -36,9 +37,16 @@ bool enlarge_for(queue::Usage usage, QueueAttributes& attributes) {
 
 // A cluster below lossless_level would refuse such a queue halfway through the restore. One of an earlier release would
 // store it without the conditions of its policy, so that a Deny would have no effect.
-Result<void> check_level(const metadata::Catalogue& catalogue, uint32_t level) {
+Result<void> check_level(const Contents& contents, uint32_t level) {
+    if (level < evidence_level && contents.manifest().topics > 0) {
+        return fail(Error(ErrorCode::unsupported_operation,
+                          fmt::format("the backup has topics, which this cluster cannot store; upgrade all its nodes, "
+                                      "then run `quern cluster set level={}`",
+                                      evidence_level))
+                        .with_advice());
+    }
     if (level >= lossless_level) return {};
-    for (const metadata::QueueRecord* record : catalogue.queues_after({}, SIZE_MAX)) {
+    for (const metadata::QueueRecord* record : contents.catalogue().queues_after({}, SIZE_MAX)) {
         if (record->state != metadata::QueueStateKind::active || !record->policies->has_extensions()) continue;
         return fail(Error(ErrorCode::unsupported_operation,
                           fmt::format("queue {} has policy conditions, encryption attributes, late_deletes or "
@@ -64,6 +72,20 @@ bool is_hidden_queue(const Error& error) {
     return error.code == ErrorCode::access_denied || error.code == ErrorCode::queue_does_not_exist;
 }
 
+// Gives a message of a topic an origin, from which its envelopes take the id and the time that its publisher was told.
+// The id that users see is the message's own XOR the cluster's, so it is adjusted for the new cluster. The message then
+// refers to `content`.
+void keep_identity(queue::SavedMessage& message, ClusterTime published, ClusterId old, ClusterId now,
+                   std::string& content) {
+    queue::Label label = *queue::decode_label(message.content, message.label_bytes);
+    if (!label.origin) label.origin = queue::Origin{"topic", message.id, published};
+    label.origin->id.queue.value ^= old.high ^ now.high;
+    label.origin->id.seq.value ^= old.low ^ now.low;
+    content = as_text(message.content.first(message.content.size() - message.label_bytes));
+    message.label_bytes = queue::append_label(label, content);
+    message.content = as_bytes(content);
+}
+
 class Restore {
 public:
     Restore(Calls& calls, const Contents& contents, const RestoreOptions& options)
@@ -75,7 +97,8 @@ public:
     Result<Restored> run();
 
 private:
-    // A queue that has messages, in the new cluster.
+    enum class Kinds : uint8_t { queues, topics, both };
+    // A queue or topic that has messages, in the new cluster.
     struct Filling {
         Contents::Backlog backlog{};
         QueueId id{};
@@ -102,7 +125,7 @@ private:
     Result<void> accept_late_deletes();
     Result<void> tell(metadata::ChangeUpkeep::Step step);
     Result<void> begin();
-    Result<void> make_queues(bool with_messages, bool opens);
+    Result<void> make_queues(Kinds kinds, bool with_messages, bool opens);
     Result<void> fill(std::vector<queue::SavedMessage>& messages);
     void take_record(const metadata::QueueRecord& was, const metadata::QueueRecord& is, bool opens);
     Result<void> make_up_for_waiting();
@@ -117,6 +140,7 @@ private:
     std::map<QueueId, Filling> fillings_;               // by their old ids
     std::vector<wire::ListUsersResponse::User> users_;  // that the new cluster has already
     uint32_t level_ = newest_level;                     // of the new cluster
+    ClusterId cluster_;                                 // likewise
     bool in_send_order_ = false;
     uint64_t messages_ = 0;
     Restored restored_;
@@ -135,7 +159,8 @@ Result<void> Restore::look_at_cluster() {
     const metadata::ClusterRecord& old = catalogue_.settings();
     const metadata::ClusterRecord& now = *status->settings;
     level_ = now.level;
-    if (Result<void> fits = check_level(catalogue_, level_); !fits) return fits;
+    cluster_ = status->cluster;
+    if (Result<void> fits = check_level(contents_, level_); !fits) return fits;
     compare_cluster_settings(old, now, restored_.comparison);
     restored_.turned_on_late_deletes =
         old.accepts_late_deletes && !now.accepts_late_deletes && level_ >= lossless_level;
@@ -283,21 +308,23 @@ void Restore::take_record(const metadata::QueueRecord& was, const metadata::Queu
     filling.created = is.created;
     filling.is_closed = is.attributes.paused == (sends_paused | receives_paused) &&
                         is.attributes.retention_ms == metadata::retention_ms_max;
-    filling.earliest = is.created.plus_ms(least_life_ms(was.attributes) - retention_ms);
     filling.lead_ms = std::max<int64_t>(cut_.ms - is.created.ms, 0);
+    if (was.is_topic()) return;  // its messages never expire
+    filling.earliest = is.created.plus_ms(least_life_ms(was.attributes) - retention_ms);
     if (filling.without_lead(filling.backlog.oldest) >= filling.earliest) return;
     filling.younger_ms = std::max<int64_t>(is.created.ms - cut_.ms, 0);
     ++restored_.queues_made_younger;
 }
 
-Result<void> Restore::make_queues(bool with_messages, bool opens) {
+Result<void> Restore::make_queues(Kinds kinds, bool with_messages, bool opens) {
     for (QueueId after;;) {
         std::vector<const metadata::QueueRecord*> records = catalogue_.queues_after(after, records_restored_at_once);
         if (records.empty()) return {};
         after = records.back()->id;
         std::erase_if(records, [&](const metadata::QueueRecord* record) {
             return record->state != metadata::QueueStateKind::active || record->is_further_part() ||
-                   fillings_.contains(record->id) != with_messages;
+                   fillings_.contains(record->id) != with_messages ||
+                   kinds == (record->is_topic() ? Kinds::queues : Kinds::topics);
         });
         std::vector<wire::Request> requests;
         for (const metadata::QueueRecord* record : records) {
@@ -326,8 +353,11 @@ Result<void> Restore::make_queues(bool with_messages, bool opens) {
 // run.
 Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
     std::map<QueueId, std::string> pages;
+    std::string content;
     for (queue::SavedMessage& message : messages) {
         Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
+        if (!message.recipients.empty())
+            keep_identity(message, filling.without_lead(message.sent), contents_.manifest().cluster, cluster_, content);
         filling.last = filling.last.next();
         message.id = {filling.id, filling.last};
         message.target = {};
@@ -350,6 +380,7 @@ Result<void> Restore::make_up_for_waiting() {
     const Result<wire::Response> answer = calls_.ask(wire::ClusterStatusRequest{});
     if (!answer) return fail(answer.error());
     for (auto& [id, filling] : fillings_) {
+        if (catalogue_.find_queue(id)->is_topic()) continue;
         const int64_t retention_ms = catalogue_.find_queue(id)->attributes.retention_ms;
         const int64_t closed_ms = answer->time.ms - filling.created.ms;
         const int64_t left_ms = filling.new_send_time(filling.backlog.oldest).ms + retention_ms - answer->time.ms;
@@ -404,13 +435,16 @@ Result<Restored> Restore::run() {
     if (!done) return fail(done.error());
     done = without_answers(calls_.ask_all(std::move(*users)));
     if (done && restored_.turned_on_late_deletes) done = accept_late_deletes();
-    if (done) done = make_queues(true, false);
+    if (done) done = make_queues(Kinds::both, true, false);
     const Contents::Visit store = std::bind_front(&Restore::fill, this);
     if (done) done = in_send_order_ ? visit_in_send_order(contents_, store) : contents_.visit(store);
-    if (done) done = make_queues(false, true);
+    if (done) done = make_queues(Kinds::queues, false, true);
     if (done) done = make_up_for_waiting();
     if (done) done = confirm_expiry();
-    if (done) done = make_queues(true, true);
+    if (done) done = make_queues(Kinds::queues, true, true);
+    // A topic discards what it has for a queue that does not exist yet.
+    if (done) done = make_queues(Kinds::topics, true, true);
+    if (done) done = make_queues(Kinds::topics, false, true);
     if (done) done = tell(Step::end_restore);
     if (done) return restored_;
     Error error = done.error();

@@ -344,6 +344,14 @@ Result<SentAgain> Resend::run() {
 Result<SentAgain> send_again(Calls& calls, const Contents& contents, const metadata::QueueRecord& queue,
                              const std::string& target, const OnProgress& on_progress,
                              const SendAgainOptions& options) {
+    if (queue.is_topic()) {
+        return fail(Error(ErrorCode::invalid_argument,
+                          fmt::format("nothing was sent: only queues can be sent again, and {} comes back only with "
+                                      "`quern backup restore`",
+                                      kind_and_name(queue.name)))
+                        .with_outcome(Outcome::not_applied)
+                        .with_advice());
+    }
     return Resend(calls, contents, queue, target, on_progress, options).run();
 }
 

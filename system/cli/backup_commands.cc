@@ -62,15 +62,15 @@ Result<std::string> plain_backup_rate(const std::string& text) {
 }
 
 json::Json json_of(const backup::Manifest& manifest) {
-    return {{"cut", manifest.cut.ms},       {"time", time_text(manifest.cut)}, {"queues", manifest.queues},
-            {"users", manifest.users},      {"messages", manifest.messages},   {"bytes", manifest.bytes},
-            {"left_out", manifest.left_out}};
+    return {{"cut", manifest.cut.ms},        {"time", time_text(manifest.cut)}, {"queues", manifest.queues},
+            {"users", manifest.users},       {"messages", manifest.messages},   {"bytes", manifest.bytes},
+            {"left_out", manifest.left_out}, {"topics", manifest.topics}};
 }
 
 std::string summary_of(const backup::Manifest& manifest) {
     return fmt::format(
-        "{} in {} as of {}{}", counted_text(manifest.messages, "message"), counted_text(manifest.queues, "queue"),
-        time_text(manifest.cut),
+        "{} in {}{} as of {}{}", counted_text(manifest.messages, "message"), counted_text(manifest.queues, "queue"),
+        manifest.topics == 0 ? "" : " and " + counted_text(manifest.topics, "topic"), time_text(manifest.cut),
         manifest.left_out == 0 ? "" : " (without " + counted_text(manifest.left_out, "damaged message") + ")");
 }
 
@@ -103,8 +103,8 @@ Result<int> create_backup(const Work& work) {
     if (work.options.skip_damaged) {
         options.on_damaged = [&progress](const metadata::QueueName& name, queue::MessageId id) {
             progress.clear();
-            fmt::print(stderr, "quern: skipping damaged message {} of queue {}\n", queue::message_id_to_text(id),
-                       name.account == metadata::default_account ? name.name : name.in_full());
+            fmt::print(stderr, "quern: skipping damaged message {} of {}\n", queue::message_id_to_text(id),
+                       backup::kind_and_name(name));
         };
     }
     const Result<backup::Created> made = backup::create(*work.calls, work.store, options);
@@ -116,7 +116,8 @@ Result<int> create_backup(const Work& work) {
 }
 
 Result<int> list_backups(const Work& work) {
-    std::vector<std::vector<std::string>> rows{{"cut", "time", "queues", "messages", "size"}};
+    std::vector<std::vector<std::string>> rows{{"cut", "time", "queues", "messages", "size", "topics"}};
+    bool has_topics = false;
     json::Json list = json::Json::array();
     bool is_complete = true;
     for (ClusterTime cut; list.empty() || cut.ms != 0;) {
@@ -133,9 +134,11 @@ Result<int> list_backups(const Work& work) {
         if (!manifest) return fail(manifest.error());
         list.push_back(json_of(*manifest));
         rows.push_back({std::to_string(manifest->cut.ms), time_text(manifest->cut), grouped(manifest->queues),
-                        grouped(manifest->messages), size_text(manifest->bytes)});
+                        grouped(manifest->messages), size_text(manifest->bytes), grouped(manifest->topics)});
+        has_topics |= manifest->topics > 0;
         cut = manifest->previous;
     }
+    for (size_t i = 0; !has_topics && i < rows.size(); ++i) rows[i].pop_back();
     work.global.json ? fmt::print("{}\n", json::text_of({{"backups", list}})) : print_table(rows);
     return is_complete ? 0 : 1;
 }
@@ -227,8 +230,10 @@ Result<int> restore_backup(const Work& work) {
 Result<int> send_from_backup(const Work& work) {
     const Result<backup::Contents> contents = work.contents();
     if (!contents) return fail(contents.error());
-    const metadata::QueueRecord* queue =
-        contents->catalogue().find_queue(metadata::resolve_queue_name(work.options.queue, metadata::default_account));
+    const metadata::QueueName name = metadata::resolve_queue_name(work.options.queue, metadata::default_account);
+    const metadata::QueueRecord* queue = contents->catalogue().find_queue(name);
+    // A topic of that name is refused with its own reason.
+    if (queue == nullptr) queue = contents->catalogue().find_queue({name.account, metadata::topic_mark + name.name});
     if (queue == nullptr) {
         return fail(Error(ErrorCode::not_found, "the backup has no queue " + printable(work.options.queue) +
                                                     "; for a queue of another account, write ACCOUNT:NAME")
@@ -323,7 +328,7 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
         });
         return command;
     };
-    CLI::App* command = add("create", "Save a point-in-time copy of all queues, messages and users",
+    CLI::App* command = add("create", "Save a point-in-time copy of all queues, topics, messages and users",
                             "  quern backup create /mnt/backups/quern --rate 100MiB/s\n  quern backup create "
                             "s3://backups/quern --every 1h\n",
                             true, create_backup);
@@ -339,7 +344,7 @@ void add_backup_commands(CLI::App& app, Commands& commands) {
     add("verify", "Read and verify a whole backup; no cluster is needed", "  quern backup verify /mnt/backups/quern\n",
         false, verify_backup);
     command =
-        add("restore", "Restore a backup into a cluster of any size that has no queues",
+        add("restore", "Restore a backup into a cluster of any size that has no queues or topics",
             "  quern backup restore /mnt/backups/quern --old-secret-file old/cluster.secret\n", true, restore_backup);
     command
         ->add_flag("--without-users", options->without_users,

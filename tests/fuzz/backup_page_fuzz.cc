@@ -1,7 +1,9 @@
-// Fuzzes a page of a backup. What is accepted has one encoding only, and whatever a queue makes of it is a sound state.
+// Fuzzes a page of a backup. What is accepted has one encoding only, and whatever a queue or topic makes of it is
+// a sound state.
 #include <cstdlib>
 
 #include "system/queue/group_state.h"
+#include "system/queue/messages/queue_state.h"
 #include "system/queue/snapshot/backup_page.h"
 #include "tests/levels.h"
 
@@ -17,7 +19,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         queue::EnsureQueue ensure;
         const bool is_batch = !messages->empty() && messages->front().target;
         ensure.attributes.paused = is_batch ? 0 : sends_paused | receives_paused;
-        ensure.attributes.receives_max = 1;
+        ensure.attributes.topic = level == newest_level && !messages->empty() && !messages->back().recipients.empty();
+        ensure.attributes.receives_max = ensure.attributes.topic ? 0 : 1;
+        if (ensure.attributes.topic) ensure.attributes.retention_ms = queue::span_ms_max;
         ensure.attributes.fifo = fifo;
         queue::GroupState state;
         state.begin_entry(LogIndex(1), ClusterTime{100}, level);

@@ -13,6 +13,18 @@ constexpr uint64_t page_bytes_target = 2u << 20;
 constexpr uint64_t queue_ids_per_page = 1024;
 constexpr size_t empty_queues_per_page = 16 * 1024;
 
+std::vector<SavedRecipient> recipients_in(const Backlogs& backlogs, MessageSeq seq) {
+    std::vector<SavedRecipient> saved;
+    for (const Recipient& recipient : backlogs.recipients_of(seq)) {
+        SavedRecipient& one = saved.emplace_back(SavedRecipient{recipient.subscription, recipient.raw});
+        const Backlog& backlog = *backlogs.find(recipient.subscription);
+        if (!backlog.is_in_batch(seq)) continue;
+        one.target = backlog.batch->target;
+        one.batch = backlog.batch->number;
+    }
+    return saved;
+}
+
 // A lease is not saved, since its receipt would be of no use in another cluster. Nor does its receive count, which
 // would make a dead letter of a message whose consumer has done nothing wrong.
 SavedMessage saved_of(QueueId queue, const QueueData& data, MessageSeq seq) {
@@ -32,6 +44,7 @@ SavedMessage saved_of(QueueId queue, const QueueData& data, MessageSeq seq) {
     } else if (is_leaving(record)) {
         saved.batch = 1;
     }
+    if (data.attributes.topic && data.extras) saved.recipients = recipients_in(data.extras->backlogs, seq);
     return saved;
 }
 
@@ -75,7 +88,7 @@ GroupCut::Page GroupCut::page(MessageId from) const {
             } else if (!PLANTED(cut_leaves_leases_out) || data.table.state(seq) != MessageState::leased) {
                 page.messages.push_back(saved_of(queue->id, data, seq));
                 page.bodies.push_back(data.delivery_of(seq, *data.table.find(seq)).content);
-                bytes += page.bodies.back().size_bytes;
+                bytes += page.bodies.back().size_bytes + page.messages.back().recipients.size() * saved_recipient_bytes;
             }
         }
         if (page.next.queue) break;

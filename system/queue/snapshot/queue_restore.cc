@@ -1,11 +1,29 @@
 // The messages of a backup come into a queue: with their past while it is closed to everybody else, or as new messages
 // while it is in use.
+#include <set>
+
 #include "system/base/planted/planted_bug.h"
 #include "system/queue/label.h"
 #include "system/queue/messages/queue_state.h"
 #include "system/queue/snapshot/backup_page.h"
 
 namespace quern::queue {
+
+namespace {
+
+// Returns how many backlogs a topic has once these messages are in it.
+size_t backlogs_with(const QueueData& topic, const std::vector<SavedMessage>& messages) {
+    std::set<SubscriptionId> added;
+    for (const SavedMessage& message : messages) {
+        for (const SavedRecipient& one : message.recipients) {
+            if (!topic.extras || topic.extras->backlogs.find(one.subscription) == nullptr)
+                added.insert(one.subscription);
+        }
+    }
+    return added.size() + (topic.extras ? topic.extras->backlogs.all().size() : 0);
+}
+
+}  // namespace
 
 // The limits of the queue do not count, since the old cluster had these messages. Each keeps its past as far as that
 // fits: none was sent in the future, or before the one in front of it.
@@ -27,6 +45,10 @@ void QueueState::restore_one(ApplyContext& ctx, const SavedMessage& message, con
     if (data_->is_lossless() && message.batch != 0 && data_->is_used_up(record)) {
         set_aside(seq, dead_due_ms);
         ctx.hash.add(~seq.value);
+    }
+    for (const SavedRecipient& one : message.recipients) {
+        extras().backlogs.add(seq, {one.subscription, one.raw});
+        ctx.hash.add(one.subscription.value << 1 | (one.raw ? 1 : 0));
     }
     if (!source) return;
     // A redrive finds by this name where the dead letter belongs.
@@ -79,8 +101,12 @@ Reply QueueState::admit_page(ApplyContext& ctx, const std::vector<SavedMessage>&
 
 Reply QueueState::restore(ApplyContext& ctx, const RestoreMessages& command) {
     std::optional<std::vector<SavedMessage>> messages = decode_page(command.page);
-    if (!messages) return {Error(ErrorCode::invalid_argument, "that is no page of a backup")};
-    if (data_->is_lossless() && (messages->empty() || messages->front().target)) return admit_page(ctx, *messages);
+    const bool is_topic = data_->attributes.topic;
+    const auto is_of_other_kind = [is_topic](const SavedMessage& one) { return one.recipients.empty() == is_topic; };
+    if (!messages || std::ranges::any_of(*messages, is_of_other_kind))
+        return {Error(ErrorCode::invalid_argument, "that is no page of a backup")};
+    if (!is_topic && data_->is_lossless() && (messages->empty() || messages->front().target))
+        return admit_page(ctx, *messages);
     const MessageSeq next = data_->next_seq();
     if (PLANTED(page_restored_twice)) {
         for (size_t i = 0; i < messages->size(); ++i) (*messages)[i].id.seq = next.plus(i);
@@ -89,6 +115,8 @@ Reply QueueState::restore(ApplyContext& ctx, const RestoreMessages& command) {
     if (messages->empty()) return {Done{}};
     if (data_->attributes.paused != (sends_paused | receives_paused))
         return {Error(ErrorCode::invalid_argument, "messages are restored only into a queue that is paused")};
+    if (backlogs_with(*data_, *messages) > limits::subscriptions_max)
+        return {Error(ErrorCode::invalid_argument, "no topic has so many subscriptions")};
     std::vector<Label> labels;
     for (const SavedMessage& message : *messages) {
         const Label& label = labels.emplace_back(*decode_label(message.content, message.label_bytes));

@@ -386,11 +386,11 @@ TEST(BackupFormat, intact_files_that_do_not_decode_are_of_a_newer_version) {
 }
 
 TEST(BackupFormat, a_newer_manifest_may_be_deeper_or_have_another_checksum) {
-    const std::string deep = R"({"format":3,"topics":[[[[[[1]]]]]])";
+    const std::string deep = R"({"format":4,"topics":[[[[[[1]]]]]])";
     for (const std::string& text :
-         {deep + R"(,"sha256":")" + sha256_text(deep + "}") + "\"}", std::string(R"({"format":3,"blake3":""})")})
+         {deep + R"(,"sha256":")" + sha256_text(deep + "}") + "\"}", std::string(R"({"format":4,"blake3":""})")})
         EXPECT_EQ(parse_manifest(text).error().code, ErrorCode::data_version_unknown) << text;
-    for (const char* text : {R"({"format":1})", R"({"format":3,"sha256":""})"})
+    for (const char* text : {R"({"format":1})", R"({"format":4,"sha256":""})"})
         EXPECT_EQ(parse_manifest(text).error().code, ErrorCode::corrupt) << text;
 }
 

@@ -76,6 +76,20 @@ TEST_F(OldReader, is_refused_while_a_queue_has_a_newer_attribute_and_no_longer) 
     }
 }
 
+TEST_F(OldReader, is_refused_while_there_is_a_topic_and_no_longer) {
+    place.make("jobs");
+    place.make("~news", {metadata::default_topic_attributes(), {}});
+    const auto pieces = read_catalogue(1);
+    ASSERT_FALSE(pieces);
+    EXPECT_NE(pieces.error().detail.find("would lack topic \"news\""), std::string::npos) << pieces.error().detail;
+    // The third release reads the catalogue as it is, and tells its user to upgrade if it does not know the format.
+    EXPECT_GT(format_of(read_catalogue(2).value()), metadata::totals_catalogue_format_version);
+    ASSERT_EQ(place.code("~news", wire::DeleteQueueRequest{}), ErrorCode::ok);
+    place.pass(Duration::seconds(2));
+    EXPECT_LE(format_of(read_catalogue(2).value()), metadata::extended_catalogue_format_version);
+    expect_readable(1);
+}
+
 TEST_F(OldReader, is_refused_while_a_newer_cluster_setting_is_on_and_no_longer) {
     place.make("jobs");
     for (const auto setting : {metadata::Setting::late_deletes, metadata::Setting::encrypted_disks}) {

@@ -47,6 +47,7 @@ struct Place {
     static Result<wire::Response> ask_as(Calls& user, const std::string& queue, wire::Operation operation) {
         wire::Request request = request_of(std::move(operation));
         request.queue_name = queue;
+        request.is_topic = metadata::is_topic_name(queue);
         const Result<Calls::Answers> answers = user.ask_all({request});
         return answers ? Result<wire::Response>(answers->front()) : fail(answers.error());
     }
