@@ -55,7 +55,7 @@ add_executable(quern cli/main.cc)
 target_link_libraries(quern PRIVATE quern_cli)
 quern_allocator(quern quernd)
 
-quern_library(salvage system/disk/salvage SOURCES system/disk/reader/node_files.cc DEPS replica backup console TOOL)
+quern_library(salvage system/disk/salvage SOURCES system/disk/reader/node_files.cc DEPS replica backup console topic TOOL)
 quern_library(disk system/disk EXCEPT main.cc salvage reader/node_files.cc DEPS salvage os files commit TOOL)
 add_executable(quern-disk disk/main.cc)
 quern_precompiled(quern-disk tools)

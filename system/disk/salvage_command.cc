@@ -124,9 +124,11 @@ Result<std::unique_ptr<backup::Store>> open_target(const std::string& target, co
 // Ends the report of a finished backup, and keeps a copy beside it. Returns the exit status.
 int finish_report(Output& output, const backup::Manifest& manifest, const std::string& target,
                   const std::string& key_file, bool is_complete) {
-    output.print_line(fmt::format("salvaged {} in {} and {} as of {}: {}", counted_text(manifest.messages, "message"),
-                                  counted_text(manifest.queues, "queue"), counted_text(manifest.users, "user"),
-                                  json::time_text(manifest.cut), size_text(manifest.bytes)));
+    output.print_line(fmt::format("salvaged {} in {}{} and {} as of {}: {}", counted_text(manifest.messages, "message"),
+                                  counted_text(manifest.queues, "queue"),
+                                  manifest.topics == 0 ? "" : ", " + counted_text(manifest.topics, "topic"),
+                                  counted_text(manifest.users, "user"), json::time_text(manifest.cut),
+                                  size_text(manifest.bytes)));
     if (!is_complete) output.print_line("the backup is usable but incomplete; see `damage` and `missing` above");
     output.print_line(fmt::format("next, with a new cluster: quern backup restore {}{} {}", shell_word(target),
                                   key_file.empty() ? "" : " --key-file " + shell_word(key_file),

@@ -109,7 +109,7 @@ const std::vector<Room>& system_rooms() {
          {"system/base", "system/io", "system/os", "system/storage", "system/queue", "system/metadata"},
          {QUERN_RAFT_TYPES, "system/wire/command_codec.h", "system/replica/group/local_snapshot.h",
           "system/backup/contents.h", "system/backup/manifest.h", "system/backup/encrypted_store.h",
-          "system/json/texts.h", "system/files/folder_store.h"},
+          "system/json/texts.h", "system/files/folder_store.h", "system/topic/delivery.h"},
          {"posix"}},
     };
     return table;
@@ -327,7 +327,7 @@ const std::vector<Room>& run_layers() {
             if (layer.folder == "harness/scenarios")
                 layer.folders.emplace_back("system/sqs");  // to set policies natively
             if (layer.folder == "harness/backups")
-                layer.folders.insert(layer.folders.end(), {"system/backup", "system/disk"});
+                layer.folders.insert(layer.folders.end(), {"system/backup", "system/disk", "system/sqs"});
             layers.push_back(layer);
             layer.folders.emplace_back(folder);
         }

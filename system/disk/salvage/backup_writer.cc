@@ -37,6 +37,7 @@ void BackupWriter::add(queue::SavedMessage message) {
     message.id.seq = std::max(message.id.seq, message.id.queue == last_.queue ? last_.seq.next() : MessageSeq{1});
     message.target = {};
     message.batch = message.batch != 0 ? 1 : 0;
+    for (queue::SavedRecipient& one : message.recipients) one = {one.subscription, one.raw};
     if (page_messages_++ == 0) page_first_ = message.id.queue;
     last_ = message.id;
     queue::append_saved(message, page_);
@@ -48,8 +49,7 @@ Result<backup::Manifest> BackupWriter::publish(const std::vector<Buffer>& catalo
     const Result<metadata::Catalogue> checked = metadata::Catalogue::restore(catalogue);
     if (!checked) return fail(checked.error());
     manifest_.founding = backup::founding_of(*checked);
-    manifest_.queues = checked->queue_count();
-    manifest_.users = checked->user_count();
+    backup::count_records(*checked, manifest_);
     for (const Buffer& piece : catalogue) manifest_.catalogue.push_back(put(piece.text()));
     if (status_) status_ = backup::put_manifest(store_, manifest_);
     if (!status_) return fail(status_.error());

@@ -15,6 +15,7 @@ public:
     // this does nothing, and publish() returns the error.
     void add(queue::SavedMessage message);
     void leave_out() { ++manifest_.left_out; }
+    ClusterId cluster() const { return manifest_.cluster; }
     bool has_failed() const { return !status_; }
     // Writes the catalogue, and then the manifest.
     Result<backup::Manifest> publish(const std::vector<Buffer>& catalogue);

@@ -19,6 +19,15 @@ void address_by_name(metadata::Command& command) {
         set->expected = {};
     }
     if (auto* tag = std::get_if<metadata::TagQueue>(&command.operation)) tag->queue = {};
+    if (auto* change = std::get_if<metadata::ChangeSubscription>(&command.operation)) change->topic = {};
+}
+
+// True if the command finds a subscription by a number from after a lost entry, which may now be that of another one.
+bool names_shifted_subscription(const metadata::Command& command, CatalogueVersion exact_until) {
+    using Step = metadata::ChangeSubscription::Step;
+    const auto* change = std::get_if<metadata::ChangeSubscription>(&command.operation);
+    if (change == nullptr || change->step == Step::subscribe) return false;
+    return (change->step == Step::remove ? change->subscription.closed_at : change->subscription.serial) > exact_until;
 }
 
 }  // namespace
@@ -39,6 +48,7 @@ bool CatalogueRemains::apply(LogIndex index, const Buffer& payload) {
     for (metadata::Command& command : batch->commands) {
         if (exact_until_) {
             if (!std::holds_alternative<metadata::Bootstrap>(command.operation)) make_up_cluster();
+            if (names_shifted_subscription(command, *exact_until_)) continue;
             address_by_name(command);
         }
         state_->apply(command);
@@ -111,6 +121,15 @@ std::vector<Buffer> CatalogueRemains::take_snapshot(ClusterTime cut) {
         metadata::QueueRecord record = state->queues.at(id);
         record.attributes.retention_ms = retention_ms;
         state->queues.put(id, std::move(record));
+    }
+    // A topic discards what it has for a missing queue, and that queue may now be called salvaged-ID.
+    std::vector<metadata::QueueRecord> topics;
+    for (const auto& [id, record] : state->queues) {
+        if (record.is_topic()) topics.push_back(record);
+    }
+    for (metadata::QueueRecord& topic : topics) {
+        topic.attributes.paused |= receives_paused;
+        state->queues.put(topic.id, topic);
     }
     if (!genuine_) state->users.erase(made_up_user);
     state->sessions = SessionTable(state->bounds.sessions);

@@ -2,6 +2,7 @@
 //
 // A queue's id is the catalogue's version at its creation. After a lost entry the versions are unknown, so queues that
 // were created later keep their names and settings, but cannot be matched with the queues in the data groups.
+// The same holds for subscriptions and their backlogs.
 #pragma once
 
 #include "system/disk/salvage/group_history.h"
@@ -23,12 +24,15 @@ public:
     const metadata::CatalogueState& state() const { return *state_; }
     // Returns the record of the queue that has this id in the data groups; null if there is none.
     const metadata::QueueRecord* record_of(QueueId id) const;
+    // True if a subscription that has this id in the data groups has it in its topic's record too.
+    bool is_exact(SubscriptionId id) const { return id.value <= exact_until_.value_or(CatalogueVersion{}).value; }
 
     // Adds a queue for messages that have no record. It has these attributes as far as it can, and a name like `name`.
     const metadata::QueueRecord& add_queue(std::string name, QueueAttributes attributes);
     // Gives a queue at least this retention.
     void extend_retention(const metadata::QueueRecord& record, int64_t retention_ms);
-    // Returns the catalogue as a backup of this time holds it. Nothing may be called afterwards.
+    // Returns the catalogue as a backup of this time holds it, with the deliveries of all topics paused. Nothing may be
+    // called afterwards.
     std::vector<Buffer> take_snapshot(ClusterTime cut);
 
 private:

@@ -21,16 +21,18 @@ BodyRef place_of(ByteSpan content, LogIndex index, const uint8_t* payload) {
     return {index, static_cast<uint32_t>(content.data() - payload), static_cast<uint32_t>(content.size())};
 }
 
-Departure departure_of(const queue::GroupState& state, QueueId id, MessageSeq through) {
-    const queue::TransferWork work = state.transfer_work(id);
+Departure departure_of(const queue::GroupState& state, QueueId id, const queue::EndTransfer& end) {
+    const queue::TransferWork work = state.transfer_work(id, end.subscription);
     Departure departure{work.target, work.batch, work.begun};
-    for (const queue::Delivery& one : state.batch(id)) {
-        if (one.seq > through) break;
+    departure.subscription = end.subscription;
+    for (const queue::Delivery& one : state.batch(id, end.subscription)) {
+        if (one.seq > end.through) break;
+        if (end.subscription) departure.deliveries.emplace_back(one.seq, work.raw.at(departure.messages.size()) != 0);
         departure.messages.push_back({{.id = {id, one.seq},
                                        .sent = one.sent,
                                        .receive_count = one.receive_count,
                                        .first_received = one.first_received,
-                                       .batch = work.batch,
+                                       .batch = end.subscription ? 0 : work.batch,
                                        .body_bytes = one.body_bytes,
                                        .label_bytes = one.label_bytes},
                                       one.content});
@@ -39,6 +41,11 @@ Departure departure_of(const queue::GroupState& state, QueueId id, MessageSeq th
 }
 
 }  // namespace
+
+bool QueueRemains::is_topic() const {
+    const auto is_published = [](const KeptMessage& kept) { return !kept.message.recipients.empty(); };
+    return attributes ? attributes->topic : std::ranges::any_of(later, is_published);
+}
 
 // Message numbers go on across moves. Each move raises `home`, and a closed copy is later than the open one it was.
 bool QueueRemains::is_ahead_of(const QueueRemains& other) const {
@@ -97,10 +104,17 @@ bool GroupRemains::apply(LogIndex index, const Buffer& payload) {
 void GroupRemains::apply_exactly(queue::GroupState& state, const queue::Command& command, const uint8_t* payload) {
     const auto* end = std::get_if<queue::EndTransfer>(&command.operation);
     Departure departure;
-    if (end != nullptr && state.has_queue(command.queue)) departure = departure_of(state, command.queue, end->through);
+    if (end != nullptr && state.has_queue(command.queue)) departure = departure_of(state, command.queue, *end);
     state.apply(command, payload);
-    if (departure.messages.empty() || state.transfer_work(command.queue).batch == departure.batch) return;
-    queues_[command.queue].departures.push_back(std::move(departure));
+    if (departure.messages.empty() ||
+        state.transfer_work(command.queue, departure.subscription).batch == departure.batch)
+        return;
+    QueueRemains& remains = queues_[command.queue];
+    if (departure.subscription) {
+        for (const KeptMessage& kept : std::exchange(departure.messages, {}))
+            remains.delivered.try_emplace(kept.message.id.seq, kept);
+    }
+    remains.departures.push_back(std::move(departure));
 }
 
 void GroupRemains::finish() {
@@ -118,7 +132,8 @@ void GroupRemains::finish() {
 }
 
 // Keeps a message whether or not the queue accepted it, unless no queue would have.
-void GroupRemains::keep(QueueId id, const queue::SendEntry& sent, QueueId source, const Entry& entry) {
+void GroupRemains::keep(QueueId id, const queue::SendEntry& sent, QueueId source, const Entry& entry,
+                        std::span<const queue::Recipient> recipients) {
     if (!queue::decode_label(sent.content, sent.label_bytes)) return;
     if (sent.body_bytes > sent.content.size() - sent.label_bytes) return;
     if (sent.content.size() > limits::message_bytes_max + limits::label_bytes_max) return;
@@ -127,11 +142,27 @@ void GroupRemains::keep(QueueId id, const queue::SendEntry& sent, QueueId source
     remains.later.push_back(
         {{.id = {id, {}},
           .sent = time_,
-          .due = delay_ms > 0 ? time_.plus_ms(std::min(delay_ms, queue::span_ms_max)) : ClusterTime{},
+          .due = delay_ms > 0 && recipients.empty() ? time_.plus_ms(std::min(delay_ms, queue::span_ms_max))
+                                                    : ClusterTime{},
           .source = source,
           .body_bytes = sent.body_bytes,
           .label_bytes = sent.label_bytes},
          place_of(sent.content, entry.index, entry.payload)});
+    for (const queue::Recipient& one : recipients)
+        remains.later.back().message.recipients.push_back({one.subscription, one.raw});
+}
+
+// A publish carries its recipients, so these are known even if the topic's state is not.
+void GroupRemains::keep_sent(QueueId id, const queue::Send& send, const Entry& entry) {
+    if (send.routes.empty()) {
+        for (const queue::SendEntry& sent : send.entries) keep(id, sent, {}, entry);
+        return;
+    }
+    const auto routes = queue::decode_routes(send.routes, send.entries.size()).value_or(std::vector<queue::Route>{});
+    for (size_t i = 0; i < routes.size(); ++i) {
+        if (routes[i].refusal.error == ErrorCode::ok && !routes[i].recipients.empty())
+            keep(id, send.entries[i], {}, entry, routes[i].recipients);
+    }
 }
 
 // An image brings an exact state. The contents of its oldest messages may have come ahead, with a pre-copy.
@@ -171,10 +202,10 @@ void GroupRemains::apply_after_loss(const queue::Command& command, const Entry& 
     const QueueId id = command.queue;
     const auto& operation = command.operation;
     if (const auto* send = std::get_if<queue::Send>(&operation)) {
-        for (const queue::SendEntry& sent : send->entries) keep(id, sent, {}, entry);
+        keep_sent(id, *send, entry);
     } else if (const auto* admit = std::get_if<queue::AdmitTransfer>(&operation)) {
         for (queue::SendEntry sent : admit->entries) {
-            sent.delay_ms = 0;
+            sent.delay_ms = admit->like_sends ? -1 : 0;
             keep(id, sent, admit->source_name.empty() ? QueueId{} : admit->source, entry);
         }
     } else if (const auto* restore = std::get_if<queue::RestoreMessages>(&operation)) {

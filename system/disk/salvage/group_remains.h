@@ -8,6 +8,7 @@
 #include <set>
 
 #include "system/disk/salvage/group_history.h"
+#include "system/queue/routes.h"
 #include "system/queue/snapshot/group_cut.h"
 #include "system/wire/command_codec.h"
 
@@ -24,6 +25,9 @@ struct Departure {
     uint64_t batch = 0;
     ClusterTime begun;
     std::vector<KeptMessage> messages{};
+    // A topic's batch has these instead: the numbers in QueueRemains::delivered, and whether each message went raw.
+    SubscriptionId subscription{};
+    std::vector<std::pair<MessageSeq, bool>> deliveries{};
 };
 
 // What one group knows of one queue. While a queue moves, two groups do.
@@ -35,10 +39,12 @@ struct QueueRemains {
     std::optional<QueueAttributes> attributes{};  // the newest ones
     CatalogueVersion version{};                   // of those
     std::vector<Departure> departures{};
+    std::map<MessageSeq, KeptMessage> delivered{};  // of a topic's departures: once each, and without recipients
     // These two came after a lost entry.
     std::set<MessageSeq> deleted{};
     std::vector<KeptMessage> later{};
 
+    bool is_topic() const;
     // True if this `state` is a later one of the queue than that of `other`.
     bool is_ahead_of(const QueueRemains& other) const;
     // Returns the last batch of `source` that `state` has judged; null if there is none.
@@ -68,7 +74,9 @@ private:
     };
     void apply_exactly(queue::GroupState& state, const queue::Command& command, const uint8_t* payload);
     void apply_after_loss(const queue::Command& command, const Entry& entry);
-    void keep(QueueId id, const queue::SendEntry& sent, QueueId source, const Entry& entry);
+    void keep(QueueId id, const queue::SendEntry& sent, QueueId source, const Entry& entry,
+              std::span<const queue::Recipient> recipients = {});
+    void keep_sent(QueueId id, const queue::Send& send, const Entry& entry);
     void adopt(QueueId id, const queue::AdoptQueue& adoption, const Entry& entry);
 
     std::optional<queue::GroupState> exact_{std::in_place};  // until finish()

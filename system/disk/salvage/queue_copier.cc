@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "system/backup/contents.h"
 #include "system/base/number_text.h"
+#include "system/disk/salvage/topic_remains.h"
 #include "system/metadata/validate.h"
 #include "system/queue/label.h"
 #include "system/queue/receipt.h"
@@ -13,9 +15,9 @@ namespace quern::disk {
 
 namespace {
 
+// Returns "queue NAME" or "topic NAME".
 std::string shown_name(const metadata::QueueRecord& record) {
-    const metadata::QueueName name{record.name.account, std::string(record.whole_name())};
-    return name.account == metadata::default_account ? name.name : name.in_full();
+    return backup::kind_and_name({record.name.account, std::string(record.whole_name())});
 }
 
 QueueAttributes attributes_of_unknown_queue() {
@@ -32,10 +34,7 @@ public:
     void run();
 
 private:
-    struct Copy {
-        GroupHistory* history = nullptr;
-        const QueueRemains* remains = nullptr;
-    };
+    using Copy = RemainsInGroup;
     // The queue that is being copied.
     struct Progress {
         QueueId id{};                                   // in the data groups
@@ -52,7 +51,12 @@ private:
     const queue::Arrival* arrival(QueueId target, QueueId source) const;
     void copy_queue(QueueId id, const std::vector<Copy>& copies);
     void copy_departures(const Copy& copy);
-    void copy_message(GroupHistory& history, const KeptMessage& kept);
+    bool is_unconfirmed(const Departure& departure, QueueId source) const;
+    void copy_topic(QueueId id, const std::vector<Copy>& copies);
+    void copy_stray_backlogs(QueueId id, const TopicRemains& topic, bool fifo);
+    // Changes a message once its content is read, and returns the new content.
+    using Convert = std::function<Buffer(queue::SavedMessage&, const Buffer&)>;
+    void copy_message(GroupHistory& history, const KeptMessage& kept, const Convert& convert = {});
     void report_lost();
     void copy_orphans(GroupId group, GroupHistory& history);
     void report_absent_queues();
@@ -82,16 +86,18 @@ void QueueCopier::report_lost() {
     const std::string which = queue_.lost == 1 ? "message " + first
                                                : fmt::format("{} from {} to {}", counted_text(queue_.lost, "message"),
                                                              first, queue::message_id_to_text(queue_.lost_last));
-    report_.damage(fmt::format("skipped {} of queue {}: no intact body is left", which, shown_name(*queue_.record)));
+    report_.damage(fmt::format("skipped {} of {}: no intact body is left", which, shown_name(*queue_.record)));
     queue_.lost = 0;
 }
 
-void QueueCopier::copy_message(GroupHistory& history, const KeptMessage& kept) {
+void QueueCopier::copy_message(GroupHistory& history, const KeptMessage& kept, const Convert& convert) {
     if (writer_.has_failed()) return;
     if (queue_.record == nullptr)
         queue_.record = &catalogue_.add_queue(fmt::format("salvaged-{}", queue_.id.value), queue_.attributes);
     queue::SavedMessage message = kept.message;
-    const std::optional<Buffer> content = history.body(kept.content);
+    std::optional<Buffer> content = history.body(kept.content);
+    if (content && convert && queue::decode_label(content->span(), message.label_bytes))
+        content = convert(message, *content);
     const auto label = content ? queue::decode_label(content->span(), message.label_bytes) : std::nullopt;
     if (!content || !label) {
         if (queue_.lost++ == 0) queue_.lost_first = message.id;
@@ -101,7 +107,8 @@ void QueueCopier::copy_message(GroupHistory& history, const KeptMessage& kept) {
     report_lost();
     // This can only be a send that followed a lost entry, and that the queue rejected.
     if (metadata::is_fifo_name(queue_.record->whole_name()) && label->group.empty()) return;
-    if (label->origin && !message.source) {
+    if (queue_.record->is_topic() == message.recipients.empty()) return;  // likewise
+    if (label->origin && !message.source && !queue_.record->is_topic()) {
         const metadata::QueueRecord* source =
             catalogue_.state().find_queue({queue_.record->name.account, std::string(label->origin->queue)});
         message.source = source != nullptr ? source->id : label->origin->id.queue;
@@ -112,20 +119,25 @@ void QueueCopier::copy_message(GroupHistory& history, const KeptMessage& kept) {
     ++queue_.saved;
 }
 
+// True if what survives of the target should have the batch, and does not.
+bool QueueCopier::is_unconfirmed(const Departure& departure, QueueId source) const {
+    const queue::Arrival* last = arrival(departure.target, source);
+    const bool may_be_forgotten = departure.begun < cut_.plus_ms(-queue::batch_life_ms);
+    return active(departure.target) != nullptr && !may_be_forgotten &&
+           (last == nullptr || last->batch < departure.batch);
+}
+
 // Puts messages back into the queue that they have left, if what survives of their target does not have them.
 void QueueCopier::copy_departures(const Copy& copy) {
     const uint64_t before = queue_.saved;
     for (const Departure& departure : copy.remains->departures) {
-        const queue::Arrival* last = arrival(departure.target, queue_.id);
-        const bool may_be_forgotten = departure.begun < cut_.plus_ms(-queue::batch_life_ms);
-        if (active(departure.target) == nullptr || may_be_forgotten) continue;
-        if (last != nullptr && last->batch >= departure.batch) continue;
+        if (!is_unconfirmed(departure, queue_.id)) continue;
         for (const KeptMessage& kept : departure.messages) copy_message(*copy.history, kept);
     }
     const uint64_t count = queue_.saved - before;
     if (count == 0) return;
     report_.may_come_again(fmt::format(
-        "{} that had left queue {} by dead-lettering or a redrive; {} back in it, since no directory shows the arrival",
+        "{} that had left {} by dead-lettering or a redrive; {} back in it, since no directory shows the arrival",
         counted_text(count, "message"), shown_name(*queue_.record), count == 1 ? "it is" : "they are"));
 }
 
@@ -153,10 +165,68 @@ void QueueCopier::copy_queue(QueueId id, const std::vector<Copy>& copies) {
     const metadata::QueueRecord* deleted = catalogue_.record_of(id);
     const std::string saved = counted_text(queue_.saved, "message") + " in queue " + queue_.record->name.name;
     if (deleted != nullptr) {
-        report_.may_come_again(fmt::format("queue {} was being deleted; saved its {}", shown_name(*deleted), saved));
+        report_.may_come_again(fmt::format("{} was being deleted; saved its {}", shown_name(*deleted), saved));
     } else {
         report_.missing(
             fmt::format("the name, tags and policy of the queue with id {}; saved its {}", id.value, saved));
+    }
+}
+
+void QueueCopier::copy_topic(QueueId id, const std::vector<Copy>& copies) {
+    queue_ = {id, active(id)};
+    TopicRemains topic(id, copies, std::bind_front(&QueueCopier::arrival, this));
+    const metadata::QueuePolicies none;
+    for (const metadata::Subscription& one :
+         (queue_.record != nullptr ? *queue_.record->policies : none).subscriptions) {
+        if (!catalogue_.is_exact(one.id)) continue;
+        const metadata::QueueRecord* queue = catalogue_.state().find_queue(one.queue);
+        const bool is_known = queue != nullptr && active(queue->id) != nullptr;
+        topic.add_subscription(one.id, is_known && one.dead_letter_queue.empty() ? queue->id : QueueId{});
+    }
+    uint64_t put_back = 0;
+    for (const Copy& copy : copies) {
+        for (const Departure& departure : copy.remains->departures) {
+            if (!is_unconfirmed(departure, QueueId(departure.subscription.value))) continue;
+            topic.put_back(copy, departure);
+            put_back += departure.deliveries.size();
+        }
+    }
+    topic.visit([this](GroupHistory& history, const KeptMessage& kept) { copy_message(history, kept); });
+    report_lost();
+    if (put_back > 0 && queue_.record != nullptr) {
+        report_.may_come_again(fmt::format("{} that {} had delivered, since no directory shows the arrival",
+                                           counted_text(put_back, "message"), shown_name(*queue_.record)));
+    }
+    copy_stray_backlogs(id, topic, copies.front().remains->attributes.value_or(QueueAttributes{}).fifo);
+}
+
+// Makes a queue of each backlog whose subscription is unknown. It has the copies that the subscriber would get.
+void QueueCopier::copy_stray_backlogs(QueueId id, const TopicRemains& topic, bool fifo) {
+    const metadata::QueueRecord* record = catalogue_.record_of(id);
+    const bool is_deleted = record != nullptr && active(id) == nullptr;
+    const std::string shown = record != nullptr ? shown_name(*record) : fmt::format("the topic with id {}", id.value);
+    const metadata::QueueName name =
+        record != nullptr
+            ? record->name
+            : metadata::QueueName{metadata::default_account,
+                                  fmt::format("{}salvaged-{}{}", metadata::topic_mark, id.value, fifo ? ".fifo" : "")};
+    QueueAttributes attributes = attributes_of_unknown_queue();
+    attributes.fifo = metadata::is_fifo_name(name.name);
+    for (const auto& [subscription, backlog] : topic.stray_backlogs()) {
+        queue_ = {id, &catalogue_.add_queue(fmt::format("salvaged-{}-{}", id.value, subscription.value), attributes)};
+        for (const TopicRemains::Stray& stray : backlog) {
+            copy_message(*stray.message->history, stray.message->kept,
+                         [&](queue::SavedMessage& message, const Buffer& content) {
+                             return as_delivered(message, content, name, writer_.cluster(), stray.raw);
+                         });
+        }
+        report_lost();
+        const std::string saved = counted_text(queue_.saved, "message") + " in queue " + queue_.record->name.name;
+        if (is_deleted) {
+            report_.may_come_again(fmt::format("{} was being deleted; saved a subscription's {}", shown, saved));
+        } else {
+            report_.missing(fmt::format("subscription {} of {}; saved its {}", subscription.value, shown, saved));
+        }
     }
 }
 
@@ -181,7 +251,7 @@ void QueueCopier::report_absent_queues() {
         if (record.state != metadata::QueueStateKind::active) continue;
         if (active(id) == nullptr) {
             report_.note(
-                fmt::format("queue {} was created after a skipped entry, so its messages cannot be identified; "
+                fmt::format("{} was created after a skipped entry, so its messages cannot be identified; "
                             "look in the queues salvaged-ID, whose ids rise in the order of these notes",
                             shown_name(record)));
             continue;
@@ -189,7 +259,7 @@ void QueueCopier::report_absent_queues() {
         const auto copies = copies_.find(id);
         const bool has_copy = copies != copies_.end() && copies->second.front().remains->state;
         const std::string what =
-            fmt::format("{}queue {}", record.parts.all.size() > 1 ? "a partition of " : "", shown_name(record));
+            fmt::format("{}{}", record.parts.all.size() > 1 ? "a partition of " : "", shown_name(record));
         if (!groups_.contains(record.group)) {
             report_.missing(fmt::format("the {}messages of {}: no directory holds group {}", has_copy ? "latest " : "",
                                         what, record.group.value));
@@ -209,7 +279,11 @@ void QueueCopier::run() {
         }
     }
     report_absent_queues();
-    for (const auto& [id, copies] : copies_) copy_queue(id, copies);
+    for (const auto& [id, copies] : copies_) {
+        const metadata::QueueRecord* record = catalogue_.record_of(id);
+        const bool is_topic = record != nullptr ? record->is_topic() : copies.front().remains->is_topic();
+        is_topic ? copy_topic(id, copies) : copy_queue(id, copies);
+    }
     for (auto& [id, group] : groups_) copy_orphans(id, group.history);
 }
 

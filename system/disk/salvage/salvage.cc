@@ -203,7 +203,13 @@ Result<backup::Manifest> Salvage::run(backup::Store& store) {
     copy_queues(groups_, catalogue_, cut_, writer, report_);
     if (done = check_access(); !done) return fail(done.error());
     if (!writer.has_failed()) report_doubts();
-    return writer.publish(catalogue_.take_snapshot(cut_));
+    Result<backup::Manifest> manifest = writer.publish(catalogue_.take_snapshot(cut_));
+    if (manifest && manifest->topics > 0) {
+        report_.note(
+            "topics come back with their deliveries paused; check that the queues of their subscriptions exist, "
+            "then run `quern topic resume` for each");
+    }
+    return manifest;
 }
 
 }  // namespace
