@@ -12,22 +12,39 @@ namespace {
 
 constexpr int64_t backup_pause_ms = 50;
 constexpr std::array fact_names = {
-    "hash", "size", "group", "send time", "due time", "receive count", "first receive time", "source", "transfer flag"};
-using Facts = std::tuple<uint64_t, uint64_t, std::string, int64_t, int64_t, uint32_t, int64_t, uint64_t, bool>;
+    "hash",   "size",          "group",     "send time", "due time", "receive count", "first receive time",
+    "source", "transfer flag", "recipients"};
+using Facts =
+    std::tuple<uint64_t, uint64_t, std::string, int64_t, int64_t, uint32_t, int64_t, uint64_t, bool, std::string>;
 
-Facts facts_of(const ReferenceQueue::Message& m) {
+std::string recipients_text(const std::vector<queue::SavedRecipient>& recipients) {
+    std::string text;
+    for (const queue::SavedRecipient& one : recipients)
+        text += fmt::format("[{}{}{}]", one.subscription.value, one.raw ? " raw" : "", one.target ? " in a batch" : "");
+    return text;
+}
+
+Facts facts_of(const ReferenceQueue::Message& m, const std::vector<queue::SavedRecipient>& recipients) {
     const bool leaving = m.leaving != ReferenceQueue::Message::Leaving::no;
     const int64_t due_ms = m.state == queue::MessageState::delayed && !leaving ? m.due_ms : 0;
     const uint32_t receives = m.epoch - (m.state == queue::MessageState::leased ? 1 : 0);
     return {m.body_hash, m.size_bytes,        m.group,        m.sent_ms, due_ms,
-            receives,    m.first_received_ms, m.source.value, leaving};
+            receives,    m.first_received_ms, m.source.value, leaving,   recipients_text(recipients)};
 }
 
 Facts facts_of(const queue::SavedMessage& m) {
     const uint64_t hash = hash64(m.content.first(m.content.size() - m.label_bytes));
     const std::string group(queue::decode_label(m.content, m.label_bytes)->group);
-    return {hash,           m.content.size(), group, m.sent.ms, m.due.ms, m.receive_count, m.first_received.ms,
-            m.source.value, m.batch != 0};
+    return {hash,
+            m.content.size(),
+            group,
+            m.sent.ms,
+            m.due.ms,
+            m.receive_count,
+            m.first_received.ms,
+            m.source.value,
+            m.batch != 0,
+            recipients_text(m.recipients)};
 }
 
 // They must differ.
@@ -88,7 +105,8 @@ void BackupPoints::on_command(const AppliedCommand& applied) {
         batches_.try_emplace({admit.source, admit.batch},
                              Batch{applied.command.queue, admitted->through, applied.time});
     } else if (const auto* end = std::get_if<queue::EndTransfer>(&applied.command.operation)) {
-        const auto batch = batches_.find({applied.command.queue, end->batch});
+        const QueueId source = end->subscription ? QueueId(end->subscription.value) : applied.command.queue;
+        const auto batch = batches_.find({source, end->batch});
         if (batch != batches_.end() && std::holds_alternative<queue::Done>(applied.reply.result))
             batch->second.ended = std::min(batch->second.ended, applied.time);
     }
@@ -121,12 +139,32 @@ MessageSeq BackupPoints::arrived(const backup::Contents& contents, QueueId sourc
                                                                                   : MessageSeq{};
 }
 
+// A subscription that was created after the catalogue's backup point is left out, and no other may be unknown.
+Result<std::vector<queue::SavedRecipient>> BackupPoints::recipients_of(const backup::Contents& contents,
+                                                                       const ReferenceQueue& topic,
+                                                                       queue::MessageId id) const {
+    std::vector<queue::SavedRecipient> recipients;
+    for (const auto& [subscription, backlog] : topic.backlogs) {
+        const auto pending = backlog.pending.find(id.seq);
+        if (pending == backlog.pending.end() || subscription.value > contents.catalogue().version().value ||
+            id.seq <= arrived(contents, QueueId(subscription.value), backlog.batch))
+            continue;
+        if (contents.catalogue().find_queue(id.queue)->find_subscription(subscription) == nullptr)
+            return differs(id, fmt::format("is for subscription {}, which the backup lacks", subscription.value));
+        recipients.push_back({subscription, pending->second});
+    }
+    return recipients;
+}
+
 Result<void> BackupPoints::check(const backup::Contents& contents, bool fault_free) {
     return compare(contents, points_[contents.manifest().cut], fault_free);
 }
 
 Result<void> BackupPoints::check_present(const backup::Contents& contents, const metadata::Catalogue& catalogue) {
     Point present{catalogue.index(), true, queues_of(catalogue), copies_of(catalogue.list_users("", SIZE_MAX)), {}};
+    for (metadata::QueueRecord& record : present.queues) {
+        if (record.is_topic()) record.attributes.paused |= receives_paused;
+    }
     for (const GroupId group : bed_.cluster().groups()) {
         const GroupJudge* model = bed_.auditor().judge(group);
         present.groups[group] = model == nullptr ? Group{} : Group{{}, model->time(), model->stored_queues()};
@@ -154,8 +192,12 @@ Result<void> BackupPoints::compare(const backup::Contents& contents, Point& poin
         const ReferenceQueue& queue = group->second.queues[record.id];
         const MessageSeq through = arrived(contents, record.id, queue.batches);
         for (const auto& [seq, message] : queue.live()) {
-            if (!queue.has_expired(message, group->second.as_of.ms) && !(seq <= through && queue.batch.contains(seq)))
-                expected[{record.id, seq}] = facts_of(message);
+            const auto recipients = recipients_of(contents, queue, {record.id, seq});
+            if (!recipients) return fail(recipients.error());
+            const bool has_left = record.is_topic() ? recipients->empty() : seq <= through && queue.batch.contains(seq);
+            if (!queue.has_expired(message, group->second.as_of.ms) && !has_left)
+                expected[{record.id, seq}] = facts_of(message, *recipients);
+            if (!recipients->empty()) bed_.tallies()["backups.recipients"] += recipients->size();
         }
         bed_.tallies()["backups.messages_gone"] += queue.counters().sent - queue.counters().live();
     }

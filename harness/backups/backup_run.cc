@@ -174,8 +174,9 @@ Result<void> BackupRun::check(const backup::Created& created, const backup::Crea
     const bool all_is_new = cuts_.empty() && last_error_.empty();
     if (manifest.cut != created.manifest.cut || manifest.previous != (cuts_.empty() ? ClusterTime{} : cuts_.back()) ||
         manifest.cluster != catalogue.cluster() || manifest.queues != catalogue.queue_count() ||
-        manifest.users != catalogue.user_count() || manifest.bytes != bytes || manifest.left_out != 0 ||
-        created.bytes_written > bytes || (all_is_new && created.bytes_written != bytes))
+        manifest.topics != catalogue.topic_count() || manifest.users != catalogue.user_count() ||
+        manifest.bytes != bytes || manifest.left_out != 0 || created.bytes_written > bytes ||
+        (all_is_new && created.bytes_written != bytes))
         return wrong("the manifest has wrong figures");
     if (const metadata::QueueRecord* dead =
             catalogue.find_queue(metadata::QueueName{metadata::default_account, failed_queue})) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "harness/backups/restored_topics.h"
 #include "harness/scenarios/unusual_records.h"
 #include "system/backup/restore.h"
 #include "system/base/typed_words.h"
@@ -104,7 +105,7 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
 }
 
 Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, const QueueRecord& was,
-                           Transit& transit) {
+                           Transit& transit, Delivered& delivered) {
     const std::string& name = was.name.name;
     const auto found = site.peek_all(name);
     const auto status = request_to<wire::QueueStatusResponse>(site.calls(), name, wire::QueueStatusRequest{});
@@ -144,6 +145,9 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
                           metadata::has_size_limit(target->attributes) ||
                           !target->policies->takes_dead_letters_of(name);
     const uint32_t receives_max = was.attributes_in_group().receives_max;
+    Gained& gained = delivered[name];
+    const bool is_target = is_subscribed(contents, was.name);
+    gained.drops = is_target ? status->counters.dropped : 0;
     auto next = found->begin();
     ClusterTime sent;
     for (size_t i = 0; i < saved.size(); ++i) {
@@ -154,6 +158,7 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
             if (is_dead)
                 ++transit[{was.policies->dead_letter_queue, std::string(old.bytes.text().substr(0, old.body_bytes))}];
             if (is_dead || std::min(sent, is.created).plus_ms(attributes.retention_ms) <= status->now) continue;
+            if (next == found->begin() && gained.take_drop()) continue;
             return wrong(fmt::format("message {} is missing", old.id.seq.value));
         }
         const auto& [now, state] = *next++;
@@ -168,7 +173,13 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
         if (now.content.text() != old.bytes.text() || now.body_bytes != old.body_bytes) differs = "another content";
         if (differs != nullptr) return wrong(fmt::format("message {} has {}", old.id.seq.value, differs));
     }
-    for (; next != found->end(); ++next) --transit[{name, std::string(next->message.body())}];
+    for (; next != found->end(); ++next) {
+        if (is_target && !next->message.label().origin) {
+            gained.bodies.emplace_back(next->message.body());
+        } else {
+            --transit[{name, std::string(next->message.body())}];
+        }
+    }
     return {};
 }
 
@@ -186,22 +197,23 @@ Result<void> compare_catalogues(const metadata::Catalogue& was, const metadata::
         if (now->id != user->id && user->name != "admin")
             return wrong("user " + user->name + " has another aws:userid");
     }
-    size_t queues = 0;
     for (const QueueRecord* queue : was.queues_after({}, SIZE_MAX)) {
         if (queue->state != metadata::QueueStateKind::active || queue->is_further_part()) continue;
-        ++queues;
         const QueueRecord* now = is.find_queue(queue->name);
         const metadata::UserRecord* owner = with_users ? was.find_user(queue->owner) : nullptr;
         if (now == nullptr || now->id.value <= was.version().value ||
             (owner != nullptr && now->owner != is.find_user(owner->name)->id))
             return wrong("queue " + queue->name.name + " is missing, or has an old id or another owner");
-        if (queue->name.account == metadata::default_account) continue;  // see compare_queue()
+        if (queue->is_topic() && !is_restored_topic(*queue, *now))
+            return wrong(backup::kind_and_name(queue->name) + " has other attributes, tags, policies or subscriptions");
+        if (queue->is_topic() || queue->name.account == metadata::default_account) continue;  // see compare_queue()
         std::vector<std::string_view> fields = differing_fields(*now, *queue);
         std::erase(fields, "owner");
         if (!fields.empty())
             return wrong(fmt::format("queue {} has not kept its {}", queue->name.in_full(), fmt::join(fields, ", ")));
     }
-    return is.queue_count() == queues ? Result<void>() : wrong("there are queues that the backup lacks");
+    const bool has_more = is.queue_count() != was.queue_count() || is.topic_count() != was.topic_count();
+    return has_more ? wrong("there are queues or topics that the backup lacks") : Result<void>();
 }
 
 }  // namespace
@@ -231,13 +243,15 @@ Result<void> check_restore(RestoreSite& site, BackupLocation& location, const ba
     Result<void> done = check_refusals(site, location, contents);
     if (done) done = restore_in_two_attempts(site, contents, with_users ? &keys : nullptr);
     if (!done) return done;
-    // Dead letters that were waiting move on by themselves, so the queues may differ for a while.
+    // Dead letters that were waiting and the backlogs of topics move on by themselves, so the queues may differ for a while.
     return site.eventually([&]() -> Result<void> {
         Transit transit;
+        Delivered delivered;
         for (const QueueRecord* queue : queues_in(contents)) {
-            const Result<void> same = compare_queue(site, contents, *queue, transit);
+            const Result<void> same = compare_queue(site, contents, *queue, transit, delivered);
             if (!same) return wrong(fmt::format("in the restored queue {}, {}", queue->name.name, same.error().detail));
         }
+        if (Result<void> same = compare_backlogs(site, contents, std::move(delivered)); !same) return same;
         for (const auto& [message, count] : transit) {
             if (count != 0)
                 return wrong(fmt::format("the restored queue {} {} a message", message.first,
