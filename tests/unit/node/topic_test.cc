@@ -133,7 +133,8 @@ TEST_F(Topics, a_closing_subscription_drains_before_it_is_removed) {
 TEST_F(Topics, fifty_concurrent_subscribes_fail_no_publish) {
     std::vector<std::unique_ptr<DirectClient>> others;
     for (int i = 0; i < 50; ++i) {
-        others.push_back(std::make_unique<DirectClient>(world, "s" + std::to_string(i), cluster.client_endpoints()[1]));
+        others.push_back(
+            std::make_unique<DirectClient>(world, "subscriber" + std::to_string(i), cluster.client_endpoints()[1]));
         ASSERT_TRUE(others.back()->connect());
     }
     std::vector<std::shared_ptr<DirectClient::Call>> calls;

@@ -1,4 +1,5 @@
 // A topic stores a message once, and keeps it until each recipient is done with it.
+#include "tests/heap.h"
 #include "tests/unit/queue/topic_fixture.h"
 
 namespace quern::queue::test {
@@ -112,6 +113,27 @@ TEST(Topic, keeps_long_backlogs_through_a_snapshot) {
     f.restart();
     EXPECT_EQ(f.group.transfers(orders), before);
     EXPECT_EQ(before.leaving, 40'000U);
+}
+
+// One subscription in `spread` gets each message. The messages themselves are those of any queue.
+size_t heap_for_deliveries(uint64_t subscriptions, uint64_t spread, uint64_t messages) {
+    const size_t before = tests::heap_bytes();
+    Backlogs backlogs;
+    for (uint64_t seq = 1; seq <= messages; ++seq) {
+        for (uint64_t id = 1 + seq % spread; id <= subscriptions; id += spread)
+            backlogs.add(MessageSeq(seq), {SubscriptionId(id)});
+    }
+    return (tests::heap_bytes() - before + backlogs.pending() - 1) / backlogs.pending();
+}
+
+TEST(Topic, takes_few_bytes_for_a_pending_delivery) {
+    if (!tests::heap_is_known) GTEST_SKIP() << "a sanitizer has replaced the heap";
+    for (const auto& [subscriptions, spread] : {std::pair(1U, 1U), {10, 1}, {200, 1}, {200, 10}, {200, 200}}) {
+        const size_t bytes = heap_for_deliveries(subscriptions, spread, spread == 1 ? 6400 : 64'000);
+        std::cout << subscriptions << " subscriptions, each gets 1 in " << spread << ": " << bytes << " bytes\n";
+        // A block of 64 messages has the same size, however few of them a filter selects.
+        EXPECT_LE(bytes, spread <= 32 ? 16U : 48U);
+    }
 }
 
 TEST(Routes, that_are_cut_off_or_miscounted_are_refused) {
