@@ -88,7 +88,7 @@ class Readme(Documents):
         (site.folder / "quern").symlink_to(PROGRAMS / "quern")
         (site.folder / "build").mkdir()
         (site.folder / "build/dev").symlink_to(PROGRAMS.parent)
-        (_, shown, _), *rest = [block for page in ("docs/quickstart.md", "docs/concepts/queues.md", "README.md") for block in blocks(page)]
+        (_, shown, _), *rest = [block for page in ("docs/quickstart.md", "docs/concepts/queues.md", "docs/concepts/topics.md", "README.md") for block in blocks(page)]
         begins, ends = shown.removeprefix("$ ./quern dev\n").split("^C\n")
         dev = site.begin("./quern", "dev", "--port", port, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(lambda: dev.poll() is None and (dev.terminate(), dev.wait(30)))
