@@ -112,6 +112,8 @@ def on_own_cluster(build: Quern, row: Row, number: int, seconds: float) -> Recor
 
 
 def can_run(cluster: Cluster, row: Row) -> bool:
+    if "subscribers" in row.options:
+        return cluster.name in ("quern", "rabbitmq")
     return cluster.has_sqs or not row.sqs if isinstance(cluster, Quern) else not (row.sqs or row.own_cluster)
 
 

@@ -47,6 +47,11 @@ ROWS = DEFAULT_ROWS + [
     Row("tls-idle", "Server CPU per idle second, with TLS", "idle_cpu_us", "idle", {}, own_cluster=True, tls=True,
         baseline="idle"),
 ]
+SUBSCRIBERS = 1, 10, 200
+ROWS += [Row(f"fan-out-{count}", f"Deliveries/s to {count} subscribed queues", "rate", "cycle",
+             {"in-flight": 256, "subscribers": count}) for count in SUBSCRIBERS]
+ROWS += [Row(f"publish-{count}", f"Publish latency, {count} subscribers, 1 in flight, p50", "p50_us", "send",
+             {"in-flight": 1, "subscribers": count}, baseline="send-1") for count in SUBSCRIBERS]
 
 
 def with_baselines(names: list[str]) -> list[Row]:

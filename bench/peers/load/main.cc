@@ -24,6 +24,8 @@ the administrator's secret in the file QUERN_SECRET_FILE; sqs also needs --sqs-p
   drain   receives and deletes the messages of a fill with the same --queue, --count and --size
 
   --in-flight 256  --batch 1  --rate 0 (unlimited)  --size 1024  --receivers 4  --prefetch 256
+  --subscribers N  for send and cycle on quern and rabbitmq: publishes to N queues, each with one receiver; a cycle
+                   counts deliveries
   --pids PID,...   servers whose CPU time is counted
   --data FOLDER    a folder on the disk whose flushes are counted
 
@@ -45,15 +47,12 @@ uint64_t to_number(std::string_view name, std::string_view text) {
 }
 
 void set_option(Options& options, std::string_view name, std::string_view value) {
-    const std::map<std::string_view, uint64_t*> numbers = {{"--in-flight", &options.in_flight},
-                                                           {"--batch", &options.batch},
-                                                           {"--receivers", &options.receivers},
-                                                           {"--prefetch", &options.prefetch},
-                                                           {"--size", &options.size},
-                                                           {"--count", &options.count},
-                                                           {"--rate", &options.rate},
-                                                           {"--warmup-ms", &options.warmup_ms},
-                                                           {"--measure-ms", &options.measure_ms}};
+    const std::map<std::string_view, uint64_t*> numbers = {
+        {"--in-flight", &options.in_flight}, {"--batch", &options.batch},
+        {"--receivers", &options.receivers}, {"--prefetch", &options.prefetch},
+        {"--size", &options.size},           {"--count", &options.count},
+        {"--rate", &options.rate},           {"--subscribers", &options.subscribers},
+        {"--warmup-ms", &options.warmup_ms}, {"--measure-ms", &options.measure_ms}};
     const std::map<std::string_view, std::vector<uint64_t>*> lists = {
         {"--ports", &options.ports}, {"--sqs-ports", &options.sqs_ports}, {"--pids", &options.pids}};
     if (name == "--queue") {
@@ -96,6 +95,10 @@ Options to_options(const std::vector<std::string_view>& words) {
     if (std::min({options.receivers, options.prefetch, options.count, options.measure_ms}) == 0) {
         fail("--receivers, --prefetch, --count and --measure-ms must be at least 1");
     }
+    if (options.subscribers == 0) return options;
+    if (options.system != "quern" && options.system != "rabbitmq") fail("--subscribers needs quern or rabbitmq");
+    if (options.workload != "send" && options.workload != "cycle") fail("--subscribers needs send or cycle");
+    options.receivers = options.subscribers;
     return options;
 }
 

@@ -24,6 +24,16 @@ struct Options {
     uint64_t rate = 0;  // messages per second; 0: unlimited
     uint64_t warmup_ms = 500;
     uint64_t measure_ms = 2000;
+    uint64_t subscribers = 0;  // if not 0, `queue` names a topic or an exchange that delivers to so many queues
+
+    // Returns the queues that hold the messages.
+    std::vector<std::string> queues() const {
+        if (subscribers == 0) return {queue};
+        std::vector<std::string> names;
+        names.reserve(subscribers);
+        for (uint64_t i = 0; i < subscribers; ++i) names.push_back(queue + "s" + std::to_string(i));
+        return names;
+    }
 };
 
 }  // namespace peers

@@ -4,6 +4,7 @@
 
 #include <condition_variable>
 #include <cstdio>
+#include <map>
 #include <mutex>
 
 #include "bench/peers/load/backend.h"
@@ -27,9 +28,13 @@ public:
     QuernSender(const Options& options, uint64_t port) : options_(options), client_(connect_to(port)) {}
 
     void submit(uint64_t id, std::string_view body) override {
+        const std::string& to = options_.queue;
+        const bool publishes = options_.subscribers != 0;
         // A program that sends one message at a time uses the blocking call.
-        if (options_.in_flight == 1) return completed(id, client_.send(options_.queue, body));
-        client_.send(options_.queue, body, [this, id](const quern::Result<std::string>& sent) { completed(id, sent); });
+        if (options_.in_flight == 1)
+            return completed(id, publishes ? client_.publish(to, body) : client_.send(to, body));
+        const auto done = [this, id](const quern::Result<std::string>& sent) { completed(id, sent); };
+        publishes ? client_.publish(to, body, {}, done) : client_.send(to, body, done);
     }
 
     void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds timeout) override {
@@ -59,11 +64,12 @@ private:
 
 class QuernReceiver : public Receiver {
 public:
-    QuernReceiver(const Options& options, uint64_t port) : options_(options), client_(connect_to(port)) {}
+    QuernReceiver(const Options& options, std::string queue, uint64_t port)
+        : options_(options), queue_(std::move(queue)), client_(connect_to(port)) {}
 
     void receive(const Handler& handler) override {
         wait_for_deletes(options_.prefetch);  // or a run could count messages whose deletes only pile up
-        const auto messages = client_.receive(options_.queue, options_.prefetch, wait);
+        const auto messages = client_.receive(queue_, options_.prefetch, wait);
         check(messages);
         {
             const std::lock_guard lock(mutex_);
@@ -95,6 +101,7 @@ private:
     }
 
     const Options& options_;
+    const std::string queue_;
     std::mutex mutex_;
     std::condition_variable changed_;
     uint64_t deleting_ = 0;
@@ -108,33 +115,48 @@ public:
     explicit Quern(const Options& options) : options_(options), client_(connect_to(options.ports[0])) {}
 
     void create_queue() override {
-        check(client_.create_queue(options_.queue, {.visibility = std::chrono::minutes(10)}));
+        if (options_.subscribers != 0) check(client_.create_topic(options_.queue));
+        for (const std::string& queue : options_.queues()) {
+            check(client_.create_queue(queue, {.visibility = std::chrono::minutes(10)}));
+            if (options_.subscribers != 0) check(client_.subscribe_queue(options_.queue, queue));
+        }
     }
-    void delete_queue() override { check(client_.delete_queue(options_.queue)); }
+    void delete_queue() override {
+        if (options_.subscribers != 0) check(client_.delete_topic(options_.queue));
+        for (const std::string& queue : options_.queues()) check(client_.delete_queue(queue));
+    }
 
     uint64_t stored() override {
-        const std::string status = show_queue();
-        return member(status, "ready") + member(status, "leased");
+        uint64_t messages = 0;
+        for (const std::string& queue : options_.queues()) {
+            const std::string status = show("queue", queue);
+            messages += member(status, "ready") + member(status, "leased");
+        }
+        return messages;
     }
 
     std::unique_ptr<Sender> sender(uint64_t window) override {
-        if (options_.system == "sqs") return make_sqs_sender(options_, options_.sqs_ports[leader()], window);
-        return std::make_unique<QuernSender>(options_, options_.ports[leader()]);
+        const size_t node = leader(options_.subscribers != 0 ? "topic" : "queue", options_.queue);
+        if (options_.system == "sqs") return make_sqs_sender(options_, options_.sqs_ports[node], window);
+        return std::make_unique<QuernSender>(options_, options_.ports[node]);
     }
 
     std::unique_ptr<Receiver> receiver() override {
-        if (options_.system == "sqs") return make_sqs_receiver(options_, options_.sqs_ports[leader()]);
-        return std::make_unique<QuernReceiver>(options_, options_.ports[leader()]);
+        const std::vector<std::string> queues = options_.queues();
+        const std::string& queue = queues[receivers_++ % queues.size()];
+        const size_t node = leader("queue", queue);
+        if (options_.system == "sqs") return make_sqs_receiver(options_, options_.sqs_ports[node]);
+        return std::make_unique<QuernReceiver>(options_, queue, options_.ports[node]);
     }
 
 private:
     // The client library has no call for a queue's counts or its leader.
-    std::string show_queue() const {
+    std::string show(std::string_view kind, const std::string& name) const {
         const std::string command =
-            fmt::format("quern --json --endpoint 127.0.0.1:{} queue show {}", options_.ports[0], options_.queue);
+            fmt::format("quern --json --endpoint 127.0.0.1:{} {} show {}", options_.ports[0], kind, name);
         FILE* pipe = popen(command.c_str(), "r");
         if (pipe == nullptr) fail("cannot run " + command);
-        std::string output(65536, '\0');
+        std::string output(size_t{1} << 20, '\0');
         output.resize(std::fread(output.data(), 1, output.size(), pipe));
         if (pclose(pipe) != 0) fail(command + " failed: " + output);
         return output;
@@ -147,15 +169,17 @@ private:
         return std::stoull(json.substr(at + key.size()));
     }
 
-    size_t leader() {
-        if (leader_ == 0) leader_ = member(show_queue(), "leader");
-        if (leader_ == 0 || leader_ > options_.ports.size()) fail("none of the nodes leads the queue");
-        return leader_ - 1;
+    size_t leader(std::string_view kind, const std::string& name) {
+        uint64_t& node = leaders_[name];
+        if (node == 0) node = member(show(kind, name), "leader");
+        if (node == 0 || node > options_.ports.size()) fail("none of the nodes leads the queue");
+        return node - 1;
     }
 
     const Options& options_;
     quern::Client client_;
-    uint64_t leader_ = 0;
+    std::map<std::string, uint64_t> leaders_;
+    size_t receivers_ = 0;
 };
 
 }  // namespace

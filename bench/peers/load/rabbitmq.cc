@@ -1,5 +1,6 @@
 // RabbitMQ: a quorum queue with three members, persistent messages, publisher confirms, and one acknowledgement per
 // delivery. The node through which a queue is declared becomes its leader, so all connections go to the first node.
+// Subscribers are such queues, bound to a fanout exchange.
 #include <amqp.h>
 #include <amqp_tcp_socket.h>
 #include <poll.h>
@@ -52,7 +53,8 @@ private:
 
 class RabbitSender : public Sender {
 public:
-    explicit RabbitSender(const Options& options) : connection_(options) {
+    explicit RabbitSender(const Options& options)
+        : connection_(options), exchange_(options.subscribers != 0 ? connection_.queue : amqp_empty_bytes) {
         amqp_confirm_select(connection_.get(), channel);
         connection_.check("confirm.select");
     }
@@ -62,8 +64,7 @@ public:
         properties._flags = AMQP_BASIC_DELIVERY_MODE_FLAG;
         properties.delivery_mode = AMQP_DELIVERY_PERSISTENT;
         const amqp_bytes_t bytes{body.size(), const_cast<char*>(body.data())};
-        if (amqp_basic_publish(connection_.get(), channel, amqp_empty_bytes, connection_.queue, 0, 0, &properties,
-                               bytes)) {
+        if (amqp_basic_publish(connection_.get(), channel, exchange_, connection_.queue, 0, 0, &properties, bytes)) {
             fail("basic.publish failed");
         }
         ids_by_tag_.emplace(++last_tag_, id);
@@ -87,16 +88,18 @@ public:
 
 private:
     AmqpConnection connection_;
+    amqp_bytes_t exchange_;
     uint64_t last_tag_ = 0;
     std::map<uint64_t, uint64_t> ids_by_tag_;
 };
 
 class RabbitReceiver : public Receiver {
 public:
-    explicit RabbitReceiver(const Options& options) : connection_(options) {
+    RabbitReceiver(const Options& options, const std::string& queue) : connection_(options) {
         amqp_basic_qos(connection_.get(), channel, 0, uint16_t(options.prefetch), 0);
         connection_.check("basic.qos");
-        amqp_basic_consume(connection_.get(), channel, connection_.queue, amqp_empty_bytes, 0, 0, 0, amqp_empty_table);
+        amqp_basic_consume(connection_.get(), channel, amqp_cstring_bytes(queue.c_str()), amqp_empty_bytes, 0, 0, 0,
+                           amqp_empty_table);
         connection_.check("basic.consume");
     }
 
@@ -126,19 +129,43 @@ class Rabbit : public Backend {
 public:
     explicit Rabbit(const Options& options) : options_(options), admin_(options) {}
 
-    void create_queue() override { declare(false); }
-    uint64_t stored() override { return declare(true); }
+    void create_queue() override {
+        for (const std::string& queue : options_.queues()) declare(queue, false);
+        if (options_.subscribers == 0) return;
+        amqp_exchange_declare(admin_.get(), channel, admin_.queue, amqp_cstring_bytes("fanout"), 0, 1, 0, 0,
+                              amqp_empty_table);
+        admin_.check("exchange.declare");
+        for (const std::string& queue : options_.queues()) {
+            amqp_queue_bind(admin_.get(), channel, amqp_cstring_bytes(queue.c_str()), admin_.queue, amqp_empty_bytes,
+                            amqp_empty_table);
+            admin_.check("queue.bind");
+        }
+    }
+
+    uint64_t stored() override {
+        uint64_t messages = 0;
+        for (const std::string& queue : options_.queues()) messages += declare(queue, true);
+        return messages;
+    }
 
     void delete_queue() override {
-        amqp_queue_delete(admin_.get(), channel, admin_.queue, 0, 0);
-        admin_.check("queue.delete");
+        for (const std::string& queue : options_.queues()) {
+            amqp_queue_delete(admin_.get(), channel, amqp_cstring_bytes(queue.c_str()), 0, 0);
+            admin_.check("queue.delete");
+        }
+        if (options_.subscribers == 0) return;
+        amqp_exchange_delete(admin_.get(), channel, admin_.queue, 0);
+        admin_.check("exchange.delete");
     }
 
     std::unique_ptr<Sender> sender(uint64_t) override { return std::make_unique<RabbitSender>(options_); }
-    std::unique_ptr<Receiver> receiver() override { return std::make_unique<RabbitReceiver>(options_); }
+    std::unique_ptr<Receiver> receiver() override {
+        const std::vector<std::string> queues = options_.queues();
+        return std::make_unique<RabbitReceiver>(options_, queues[receivers_++ % queues.size()]);
+    }
 
 private:
-    uint64_t declare(bool passive) {
+    uint64_t declare(const std::string& queue, bool passive) {
         std::array<amqp_table_entry_t, 2> arguments{};
         arguments[0].key = amqp_cstring_bytes("x-queue-type");
         arguments[0].value.kind = AMQP_FIELD_KIND_UTF8;
@@ -146,14 +173,16 @@ private:
         arguments[1].key = amqp_cstring_bytes("x-quorum-initial-group-size");
         arguments[1].value.kind = AMQP_FIELD_KIND_I32;
         arguments[1].value.value.i32 = 3;
-        const amqp_queue_declare_ok_t* declared = amqp_queue_declare(admin_.get(), channel, admin_.queue, passive, 1, 0,
-                                                                     0, {int(arguments.size()), arguments.data()});
+        const amqp_queue_declare_ok_t* declared =
+            amqp_queue_declare(admin_.get(), channel, amqp_cstring_bytes(queue.c_str()), passive, 1, 0, 0,
+                               {int(arguments.size()), arguments.data()});
         admin_.check("queue.declare");
         return declared->message_count;
     }
 
     const Options& options_;
     AmqpConnection admin_;
+    size_t receivers_ = 0;
 };
 
 }  // namespace

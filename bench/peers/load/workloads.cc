@@ -101,7 +101,11 @@ uint64_t number_at(std::string_view body, size_t offset) {
 class Load {
 public:
     Load(const Options& options, Backend& backend, uint64_t count)
-        : options_(options), backend_(backend), count_(count), body_(random_letters(options.size)) {}
+        : options_(options),
+          backend_(backend),
+          count_(count),
+          copies_(options.queues().size()),
+          body_(random_letters(options.size)) {}
     ~Load() { stop(); }
 
     std::atomic<uint64_t> acknowledged = 0;
@@ -111,7 +115,8 @@ public:
     void start_receivers() {
         has_receivers_ = true;
         for (uint64_t i = 0; i < options_.receivers; ++i) {
-            start(receivers_, [this, receiver = std::shared_ptr(backend_.receiver())] { receive(*receiver); });
+            start(receivers_,
+                  [this, i, receiver = std::shared_ptr(backend_.receiver())] { receive(*receiver, i % copies_); });
         }
     }
 
@@ -188,7 +193,7 @@ private:
     }
 
     bool has_more_to_send() const { return sending_ && next_id_ < count_; }
-    bool receivers_lag() const { return has_receivers_ && next_id_ >= received + unreceived_max; }
+    bool receivers_lag() const { return has_receivers_ && next_id_ >= received / copies_ + unreceived_max; }
 
     void send(Sender& sender, uint64_t window) {
         const Clock::duration gap = options_.rate > 0 ? Clock::duration(1s) * options_.batch / options_.rate : 0s;
@@ -229,7 +234,7 @@ private:
         keep({}, latencies_us);
     }
 
-    void receive(Receiver& receiver) {
+    void receive(Receiver& receiver, uint64_t copy) {
         std::vector<uint64_t> ids;
         std::vector<double> latencies_us;
         const Receiver::Handler handler = [&](std::string_view body) {
@@ -237,7 +242,7 @@ private:
             if (body.size() != body_.size() || !body.ends_with(std::string_view(body_).substr(2 * digits))) {
                 fail("a received body is damaged");
             }
-            ids.push_back(number_at(body, 0));
+            ids.push_back(number_at(body, 0) * copies_ + copy);
             if (measuring) latencies_us.push_back(microseconds(now - Clock::duration(number_at(body, digits))));
             ++received;
         };
@@ -255,6 +260,7 @@ private:
     const Options& options_;
     Backend& backend_;
     const uint64_t count_;
+    const uint64_t copies_;  // of each message; the receivers know copy c of message m as m * copies_ + c
     const std::string body_;
     bool has_receivers_ = false;
     std::atomic<uint64_t> next_id_ = 0;
@@ -292,15 +298,16 @@ void run_timed(const Options& options, Backend& backend, Figures& figures) {
     load.measuring = false;
     const Sample last = take_sample(options, completed);
     load.stop_senders();
-    load.wait_for(completed, load.acknowledged);
+    const uint64_t copies = load.acknowledged * options.queues().size();
+    load.wait_for(completed, cycle ? copies : 0);
     load.stop();
 
     load.check_errors();
     figures["messages"] = double(load.acknowledged);
     add_costs(figures, options, first, last);
     load.add_latencies(figures);
-    if (cycle) load.check_deliveries(load.acknowledged, figures);
-    check_stored(backend, cycle ? 0 : load.acknowledged.load());
+    if (cycle) load.check_deliveries(copies, figures);
+    check_stored(backend, cycle ? 0 : copies);
     // The latency of a system that skips part of the load would look better than it is.
     if (figures["rate"] < 0.9 * double(options.rate)) fail("the system did not keep up with the rate");
 }
