@@ -183,7 +183,8 @@ TEST(Filter, gives_up_when_its_steps_are_spent) {
     EXPECT_TRUE(filter.matches(enough));
     EXPECT_GE(enough.steps_left(), 0);
     const FilterInput scarce("", attributes, 500);
-    EXPECT_FALSE(verdict_of(filter, scarce));
+    EXPECT_FALSE(filter.matches(scarce));
+    EXPECT_FALSE(verdict_of(filter, FilterInput("", attributes, 500)));
     EXPECT_LT(scarce.steps_left(), 0);
 }
 
