@@ -243,7 +243,7 @@ Result<void> check_restore(RestoreSite& site, BackupLocation& location, const ba
     Result<void> done = check_refusals(site, location, contents);
     if (done) done = restore_in_two_attempts(site, contents, with_users ? &keys : nullptr);
     if (!done) return done;
-    // Dead letters that were waiting and the backlogs of topics move on by themselves, so the queues may differ for a while.
+    // Waiting dead letters and the backlogs of topics move on by themselves, so the queues may differ for a while.
     return site.eventually([&]() -> Result<void> {
         Transit transit;
         Delivered delivered;

@@ -71,6 +71,37 @@ class Send(Backups):
         self.assertIn(str(second), done.stdout)
 
 
+class Topics(Backups):
+    def test_a_backup_and_a_salvage_keep_the_backlog_of_a_stuck_subscriber(self):
+        old = self.site_of(1).start()
+        old.quern("topic", "create", "news")
+        for queue in ("healthy", "stuck"):
+            old.quern("queue", "create", queue)
+            old.quern("topic", "subscribe", "news", queue)
+        old.quern("queue", "pause", "stuck")
+        old.quern("publish", "news", "--lines", "-", stdin="".join(f"{number}\n" for number in range(50)))
+        until(lambda: old.counters("healthy")["sent"] == 50, "the healthy queue has all messages")
+        self.assertIn("100 messages in 2 queues and 1 topic as of", old.quern("backup", "create", "b").stdout)
+        self.assertEqual(old.json("backup", "verify", "b")["topics"], 1)
+        self.assertEqual(old.quern("backup", "list", "b").stdout.splitlines()[0].split()[-1], "topics")
+        self.refused(old.quern("backup", "send", "b", "news", "--to", "healthy", check=False), 1,
+                     "topic news comes back only")
+        old.nodes[0].stop()
+        old.run("quern-disk", "check", old.nodes[0].folder / "data")
+        report = old.run("quern-disk", "salvage", old.nodes[0].folder / "data", "--to", "salvaged").stdout
+        self.assertIn("100 messages in 2 queues, 1 topic and 1 user", report)
+        for number, place in enumerate(("b", "salvaged"), 2):
+            new = self.site_of(number).start()
+            self.restore(new, old.folder / place, old)
+            new.quern("queue", "resume", "stuck")
+            if place == "salvaged":
+                self.assertEqual(new.counters("stuck")["sent"], 0)
+                new.quern("topic", "resume", "news")
+            until(lambda: new.counters("stuck")["sent"] == 50, "the backlog is delivered")
+            for queue in ("healthy", "stuck"):
+                self.assertEqual(sorted(self.drain(new, queue)), list(range(50)))
+
+
 class Regions(Backups):
     def test_a_restore_refuses_another_region_unless_that_is_allowed(self):
         def site_in(number, region):
