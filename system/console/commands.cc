@@ -1,7 +1,9 @@
 #include "system/console/commands.h"
 
 #include "system/base/telemetry/log.h"
+#include "system/console/topic_sample.h"
 #include "system/json/answers.h"
+#include "system/json/topics.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/validate.h"
 
@@ -34,10 +36,21 @@ public:
         if (has(name)) wrong = name;
         return otherwise;
     }
+    std::vector<std::string> texts(const std::string& name) {
+        if (!has(name)) return {};
+        const nlohmann::json& list = object_[name];
+        if (list.is_array() && std::ranges::all_of(list, &nlohmann::json::is_string))
+            return list.get<std::vector<std::string>>();
+        wrong = name;
+        return {};
+    }
     NodeId node() { return NodeId(static_cast<uint32_t>(number("node", UINT32_MAX))); }
-    Failure failure() const { return fail(Error(ErrorCode::invalid_argument, wrong + " is malformed")); }
+    Failure failure() const {
+        return fail(Error(ErrorCode::invalid_argument, reason.empty() ? wrong + " is malformed" : reason));
+    }
 
     std::string wrong;
+    std::string reason;  // why it is wrong, if more can be said
 
 private:
     nlohmann::json object_;
@@ -147,6 +160,54 @@ void cancel_redrive(Arguments& given, Command& command) {
     orders(command, wire::CancelRedriveRequest{given.number("id")});
 }
 
+// The name may begin with an account.
+void name_topic(Arguments& given, Command& command) {
+    std::string name = given.text("topic");
+    command.request.queue_name = name.insert(name.rfind(':') + 1, 1, metadata::topic_mark);
+    command.request.is_topic = true;
+}
+
+void list_topics(Arguments& given, Command& command) {
+    const std::string after = given.text("after");
+    wire::ListQueuesRequest list{metadata::topic_mark + given.text("prefix"),
+                                 after.empty() ? "" : metadata::topic_mark + after, metadata::observed_queues_max};
+    command.request.is_topic = true;
+    asks<wire::ListQueuesResponse>(command, std::move(list), [](const auto& page, const auto&) {
+        Json names = Json::array();
+        for (const std::string& name : page.names) names.push_back(metadata::without_topic_mark(name));
+        return Json{{"topics", std::move(names)}, {"more", page.more}};
+    });
+}
+
+void show_topic(Arguments& given, Command& command) {
+    name_topic(given, command);
+    asks<wire::QueueStatusResponse>(command, wire::QueueStatusRequest{}, [](const auto& status, const auto&) {
+        return json::of_topic(status.record, &status);
+    });
+}
+
+// The sample's attributes come as three lists of equal length.
+void match_topic(Arguments& given, Command& command) {
+    name_topic(given, command);
+    const std::vector<std::string> names = given.texts("names");
+    const std::vector<std::string> types = given.texts("types");
+    const std::vector<std::string> values = given.texts("values");
+    if (types.size() != names.size() || values.size() != names.size())
+        return (void)(given.wrong = "the attribute list");
+    wire::AttributeList attributes;
+    for (size_t i = 0; i < names.size(); ++i) attributes.push_back({names[i], types[i], values[i]});
+    Result<TopicSample> sample = make_topic_sample(given.text("body"), std::move(attributes));
+    if (!sample) {
+        given.wrong = "an attribute";
+        given.reason = sample.error().detail;
+        return;
+    }
+    asks<wire::QueueStatusResponse>(command, wire::QueueStatusRequest{},
+                                    [sample = std::move(*sample)](const auto& status, const auto&) {
+                                        return match_topic_sample(status.record, sample);
+                                    });
+}
+
 void list_users(Arguments& given, Command& command) {
     asks<wire::ListUsersResponse>(command, wire::ListUsersRequest{given.text("after")},
                                   [](const auto& page, const auto&) {
@@ -198,6 +259,9 @@ constexpr std::pair<std::string_view, void (*)(Arguments&, Command&)> commands[]
     {"explain", explain},
     {"redrive/start", start_redrive},
     {"redrive/cancel", cancel_redrive},
+    {"topic/list", list_topics},
+    {"topic/show", show_topic},
+    {"topic/match", match_topic},
     {"user/list", list_users},
     {"user/create", create_user},
     {"user/grant", grant<false>},

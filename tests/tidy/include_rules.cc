@@ -139,7 +139,8 @@ const std::vector<Room>& door_rooms() {
          {"nlohmann/"}},
         {"system/console",
          {"system/base", "system/io", "system/http", "system/json"},
-         {QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/client/client.h"},
+         {QUERN_METADATA_TYPES, "system/wire/client_messages.h", "system/client/client.h",
+          "system/wire/message_attributes.h", "system/wire/publication.h", "system/topic/filter.h"},
          {}},
     };
     return table;

@@ -9,6 +9,7 @@ import { overview, queueList } from "./overview.js";
 import { dot, head, icon } from "./pieces.js";
 import { queuePage } from "./queue.js";
 import { ask, linkTo, may, request, state } from "./state.js";
+import { topicList, topicPage } from "./topics.js";
 import { users } from "./users.js";
 import { h, show } from "./view.js";
 import { short } from "./words.js";
@@ -20,6 +21,7 @@ const pages = {
   "": overview,
   queues: (name, number) => name ? queuePage(name, number) : queueList(),
   find: queueList,
+  topics: (name, after) => name ? topicPage(name) : topicList(after),
   dead: name => name ? deadLetters(name) : deadList(),
   cluster,
   users,
@@ -99,7 +101,7 @@ function navigation() {
   const link = (to, picture, text, count) => h("a.to", { href: "#/" + to, "aria-current": (place === "find" ? "queues" : place) === to && "page" },
     icon(picture), text, count > 0 && h("span.n", { class: to === "dead" ? "hot" : null }, short(count)));
   return h("nav", { "aria-label": "Pages" }, brand(), link("", "home", "Overview"), link("queues", "queue", "Queues", counts.queues),
-    link("dead", "letter", "Dead letters", counts.dead), link("cluster", "nodes", "Cluster"), link("users", "users", "Users"),
+    link("topics", "topic", "Topics"), link("dead", "letter", "Dead letters", counts.dead), link("cluster", "nodes", "Cluster"), link("users", "users", "Users"),
     h("footer", h("span", "Signed in as ", h("b", state.me.user)), h("button", { onclick: signOut }, "Sign out")));
 }
 

@@ -2,7 +2,7 @@
 import { chart, rateChart, spark } from "./chart.js";
 import { bar, card, dot, head, table } from "./pieces.js";
 import { hueOf, problemList } from "./problems.js";
-import { ask, linkTo, may, nameOf, state } from "./state.js";
+import { ask, linkTo, linkToTopic, may, nameOf, state } from "./state.js";
 import { h } from "./view.js";
 import { counted, grouped, millis, time } from "./words.js";
 
@@ -31,7 +31,7 @@ export const overview = () => ({
   title: "Overview",
   needs: "observe",
   draw(live) {
-    const worst = live.problems.find(problem => !problem.queue);
+    const worst = live.problems.find(problem => !problem.queue && !problem.topic);
     const hue = state.outage || live.service !== "normal" ? "dead" : worst ? hueOf(worst) : live.sentence.startsWith("Healthy") ? "good" : "warn";
     const { ready, leased, delayed } = live.messages;
     return [
@@ -49,12 +49,13 @@ export const overview = () => ({
 
 // Whoever may not observe still finds the queues that he may list.
 export function queueList(prefix = "") {
-  let names = [], keys = [];
+  let names = [], keys = [], topics = [];
   return {
     title: "Queues",
     look: prefix ? { prefix } : {},
     async load() {
       if (!may("observe")) names = (await ask("queue/list", { prefix })).queues;
+      if (prefix) topics = await ask("topic/list", { prefix }).then(page => page.topics, () => []);
       if (prefix && may("administer")) {
         keys = (await ask("user/list")).users.filter(user => [user.user, ...user.keys].some(word => word.startsWith(prefix)));
       }
@@ -64,6 +65,8 @@ export function queueList(prefix = "") {
       live && !prefix ? allQueues(live)
         : live ? h("section.card.row", queueTable(live.queue_list, live.queue_list.length === 0 && "No queue has such a name."))
           : h("section.card.row", table([["Name"]], names.map(name => ({ key: name, cells: [h("a", { href: linkTo(name) }, name)] })))),
+      topics.length > 0 && h(".row", { key: "topics" }, card("Topics", null, table([["Name", "wrap"]],
+        topics.map(name => ({ key: name, cells: [h("a", { href: linkToTopic(name) }, name)] }))))),
       keys.length > 0 && h(".row", card("Users and keys", null, table([["User"], ["Keys", "mono wrap"]],
         keys.map(user => ({ key: user.user, cells: [h("a", { href: "#/users" }, user.user), user.keys.join(" ")] })))))],
   };

@@ -1,6 +1,6 @@
 // The problems on the overview: one row for each kind.
 import { dot } from "./pieces.js";
-import { linkTo, nameOf } from "./state.js";
+import { linkTo, linkToTopic, nameOf, topicOf } from "./state.js";
 import { h } from "./view.js";
 import { grouped } from "./words.js";
 
@@ -23,6 +23,8 @@ const kinds = {
   versions_mixed: ["Versions differ", "Finish the upgrade, one node at a time."],
   backup_old: ["A backup is overdue", "Check the job that takes backups."],
   sends_refused: ["Sends are refused", "Add consumers, or raise the queue's limit."],
+  topic_filling: ["Topics are filling up", "Get the slowest subscription moving, or raise the topic's limit."],
+  subscription_stuck: ["Subscriptions are stuck", "Their messages wait until the queue accepts them, and count against the topic's limit."],
   messages_expired: ["Messages have expired", "Raise the queue's retention, and check its consumers."],
   messages_stuck: ["Messages are stuck", "Check that the target queue exists, and is neither full nor paused."],
   dead_letters: ["Dead letters"],
@@ -45,19 +47,20 @@ function adviceFor(code, problems, live) {
   return kinds[code]?.[1];
 }
 
-const placeOf = problem => !problem.queue ? "#/cluster"
+const placeOf = problem => problem.topic ? linkToTopic(topicOf(problem)) : !problem.queue ? "#/cluster"
   : problem.code === "dead_letters" ? "#/dead/" + encodeURIComponent(nameOf(problem)) : linkTo(nameOf(problem));
 
-// The text of a queue's problem begins with the queue's name.
+// The text of a queue's problem begins with the queue's name, and that of a topic's with "Topic" and its name.
 function sentence(problem) {
-  const [, name, rest] = problem.text.match(/^(\S*)(.*)$/s);
-  return h("p", problem.queue ? [h("a", { href: placeOf(problem) }, name), rest] : problem.text);
+  const noun = problem.topic ? "Topic " : "", [, name, rest] = problem.text.slice(noun.length).match(/^(\S*)(.*)$/s);
+  return h("p", problem.queue || problem.topic ? [noun, h("a", { href: placeOf(problem) }, name), rest] : problem.text);
 }
 
 function row(code, problems, live, headline) {
   const unsaid = problems.filter(problem => problem.text !== headline);
   const advice = adviceFor(code, problems, live), [first] = problems;
-  const href = problems.length === 1 || !first.queue ? placeOf(first) : code === "dead_letters" ? "#/dead" : "#/queues";
+  const href = problems.length === 1 || !(first.queue || first.topic) ? placeOf(first) : first.topic ? "#/topics"
+    : code === "dead_letters" ? "#/dead" : "#/queues";
   return h("li", { key: code }, dot(hueOf(problems.find(problem => problem.urgent) ?? first)),
     h("", h("b", kinds[code]?.[0] ?? code.replaceAll("_", " ")), unsaid.slice(0, namedMax).map(sentence),
       unsaid.length > namedMax && h("p", `and ${grouped(unsaid.length - namedMax)} more`), advice && h("p.soft", advice)),

@@ -37,3 +37,6 @@ export function may(action, queue = "") {
 // Returns the name by which this user reaches a queue of a report.
 export const nameOf = ({ queue, account }) => account === state.me.account ? queue : `${account}:${queue}`;
 export const linkTo = name => "#/queues/" + encodeURIComponent(name);
+// The same for the topic of a problem.
+export const topicOf = ({ topic, account }) => nameOf({ queue: topic, account });
+export const linkToTopic = name => "#/topics/" + encodeURIComponent(name);

@@ -34,9 +34,9 @@ function grant(user) {
   });
 }
 
-function grantText({ effect, actions: names, queue_prefix: prefix }) {
+function grantText({ effect, actions: names, queue_prefix: prefix, topic }) {
   const all = actions.slice(0, 11), what = all.every(action => names.includes(action)) ? ["all", ...names.filter(name => !all.includes(name))] : names;
-  return `${effect === "deny" ? "denied: " : ""}${what.join(", ")} on ${prefix.endsWith("$") ? prefix.slice(0, -1) : prefix ? prefix + "*" : "all queues"}`;
+  return `${effect === "deny" ? "denied: " : ""}${what.join(", ")} on ${topic ? "topic " + topic : prefix.endsWith("$") ? prefix.slice(0, -1) : prefix ? prefix + "*" : "all queues"}`;
 }
 
 function revoke(user, one) {
@@ -44,7 +44,7 @@ function revoke(user, one) {
   openDialog({
     title: `Revoke from ${user}?`,
     text: () => `Revokes “${grantText(one)}”. This takes effect everywhere within two seconds.`,
-    line: () => command("user", "revoke", user, one.actions, prefix.endsWith("$") ? ["--queue", prefix.slice(0, -1)] : ["--prefix", prefix], deny ? "--deny" : []),
+    line: () => command("user", "revoke", user, one.actions, one.topic ? ["--topic", one.topic] : prefix.endsWith("$") ? ["--queue", prefix.slice(0, -1)] : ["--prefix", prefix], deny ? "--deny" : []),
     run: () => ask("user/revoke", { user, actions: one.actions.join(" "), queue_prefix: prefix, deny: Number(deny) }).then(() => "Revoked."),
   });
 }
