@@ -49,7 +49,8 @@ void add_replicas(const replica::ReplicaHost& host, GroupSeries series, const Ga
         const raft::Status status = group->started() ? group->status() : raft::Status{};
         leaderless += status.leader ? 0 : 1;
         unapplied += status.commit.value - std::min(status.applied, status.commit).value;
-        if (const replica::QueueService* data = host.data(id)) queues += data->state().queue_count();
+        if (const replica::QueueService* data = host.data(id))
+            queues += data->state().queue_count() - data->state().topics().size();
         if (status.role != raft::Role::leader) continue;
         ++leading;
         for (const raft::PeerStatus& peer : group->peers()) {

@@ -34,10 +34,11 @@ void NodePages::answer(http::Request request, const http::Visitor& visitor, http
         if (request.path == "/ready")
             return reply(verdict(node_.reason_not_ready().empty() ? "" : "not ready", "ready"));
     }
-    if (request.method == "GET" && request.path == "/metrics/queues") {
+    if (request.method == "GET" && (request.path == "/metrics/queues" || request.path == "/metrics/topics")) {
         if (http::may_be_rebound(request, visitor))
             return reply(http::plain(403, "Without TLS, access this machine as localhost or by its address."));
-        if (node_.storing()) return queues_.answer(*node_.host(), request.query, visitor.from, std::move(reply));
+        const auto which = request.path == "/metrics/topics" ? QueueMetrics::Page::topics : QueueMetrics::Page::queues;
+        if (node_.storing()) return queues_.answer(*node_.host(), which, request.query, visitor.from, std::move(reply));
         return reply(node_.config().role == Role::balancer ? metrics_page({})
                                                            : http::plain(503, node_.reason_not_ready()));
     }

@@ -5,6 +5,7 @@
 //   /drained, /safe-to-stop  likewise (departure.h), and both below /host
 //   /metrics                 for Prometheus; its size does not depend on what users do
 //   /metrics/queues          the queues that this node leads (queue_metrics.h)
+//   /metrics/topics          likewise its topics
 // A client without a required certificate gets only the first two, and no reasons.
 // All other paths are the console's. The node owns this object.
 #pragma once

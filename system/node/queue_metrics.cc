@@ -4,6 +4,7 @@
 
 #include "system/http/fields.h"
 #include "system/io/neighbourhood.h"
+#include "system/node/topic_metrics.h"
 #include "system/queue/counter_table.h"
 #include "system/replica/host/monitor/reporter.h"
 
@@ -42,7 +43,8 @@ http::Response metrics_page(const Metrics& metrics) {
     return {200, "text/plain; version=0.0.4; charset=utf-8", {}, metrics.to_prometheus()};
 }
 
-void QueueMetrics::answer(replica::ReplicaHost& host, std::string_view query, const Endpoint& from, http::Reply reply) {
+void QueueMetrics::answer(replica::ReplicaHost& host, Page page, std::string_view query, const Endpoint& from,
+                          http::Reply reply) {
     std::string address = neighbourhood(from.host);
     if (waiting_.size() >= 16 * waiting_max ||
         std::cmp_greater_equal(std::ranges::count(waiting_, address, &Waiting::address), waiting_max))
@@ -50,9 +52,13 @@ void QueueMetrics::answer(replica::ReplicaHost& host, std::string_view query, co
     const std::optional<http::Fields> fields = http::parse_fields(query);
     if (!fields) return reply(http::plain(400, "The query has invalid percent-encoding or too many fields."));
     Selection selection{std::string(http::find_field(*fields, "account").value_or("")),
-                        std::string(http::find_field(*fields, "prefix").value_or(""))};
-    if (std::max(selection.account.size(), selection.prefix.size()) > limits::queue_name_bytes_max)
-        return reply(http::plain(400, "No queue has such an account or prefix."));
+                        std::string(http::find_field(*fields, "prefix").value_or("")), page};
+    const bool of_topics = page == Page::topics;
+    if (selection.account.size() > limits::queue_name_bytes_max ||
+        selection.prefix.size() > (of_topics ? limits::topic_name_bytes_max : limits::queue_name_bytes_max))
+        return reply(
+            http::plain(400, fmt::format("No {} has such an account or prefix.", of_topics ? "topic" : "queue")));
+    if (of_topics) selection.prefix.insert(0, 1, metadata::topic_mark);
     waiting_.push_back({std::move(address), selection, std::move(reply)});
     if (reading_ != nullptr) return;
     reading_ = std::make_unique<Reading>(Reading{host, std::move(selection)});
@@ -94,30 +100,63 @@ void QueueMetrics::on_page(Result<wire::QueryReply> reply) {
     if (!page->records.empty() && page->records.front().group == metadata_group)
         return finish(
             http::plain(503, "The catalogue's leader runs an older version that does not report where queues are."));
-    bool left_out = page->more;
     const Selection& selection = reading_->selection;
+    const bool of_topics = selection.page == Page::topics;
     for (const metadata::QueueRecord& record : page->records) {
-        if (!record.name.name.starts_with(selection.prefix)) continue;
-        reading_->queues < queues_max ? add(record) : (void)(left_out = true);
+        if (record.is_topic() != of_topics || !record.name.name.starts_with(selection.prefix)) continue;
+        if (reading_->queues >= queues_max) {
+            reading_->left_out = true;
+        } else {
+            of_topics ? add_listed_topic(record) : add(record);
+        }
     }
     if (!page->records.empty()) {
         const metadata::QueueName& last = page->records.back().name;
-        reading_->after = selection.spans_accounts() ? position_after(last, selection.prefix) : last.name;
+        reading_->after = !selection.spans_accounts() ? last.name
+                          : of_topics                 ? last.in_full()
+                                                      : position_after(last, selection.prefix);
     }
-    if (page->more && reading_->queues < queues_max && reading_->pages < pages_max) return read_page();
+    reading_->has_more = page->more;
+    go_on();
+}
+
+void QueueMetrics::go_on() {
+    const bool has_room = reading_->queues < queues_max;
+    if (has_room && !reading_->unfetched.empty()) {
+        return reading_->host.catalogue_calls().ask(
+            wire::FindQueueById{reading_->unfetched.back()},
+            guard_.wrap([this](Result<wire::QueryReply> reply) { on_topic(std::move(reply)); }));
+    }
+    if (has_room && reading_->has_more && reading_->pages < pages_max) return read_page();
+    reading_->left_out = reading_->left_out || reading_->has_more || !reading_->unfetched.empty();
+    finish(response());
+}
+
+void QueueMetrics::on_topic(Result<wire::QueryReply> reply) {
+    const auto* answer = reply ? std::get_if<wire::QueueAnswer>(&reply->answer) : nullptr;
+    if (answer == nullptr) return finish(http::plain(503, "The catalogue cannot be read at the moment."));
+    reading_->unfetched.pop_back();
+    if (answer->record) add_topic(*answer->record);
+    go_on();
+}
+
+http::Response QueueMetrics::response() const {
+    const bool of_topics = reading_->selection.page == Page::topics;
     Metrics whole;
-    whole.gauge("queues_left_out").set(left_out ? 1 : 0);
-    http::Response response = metrics_page(whole);
-    for (const queue::QueueMetric& family : queue_metric_families()) {
-        response.body += fmt::format("# HELP quern_{0} {1}\n# TYPE quern_{0} {2}\n", family.name, family.help,
-                                     family.name.ends_with("_total") ? "counter" : "gauge");
-        response.body += reading_->lines[family.name];
+    whole.gauge(of_topics ? "topics_left_out" : "queues_left_out").set(reading_->left_out ? 1 : 0);
+    http::Response page = metrics_page(whole);
+    for (const queue::QueueMetric& family : of_topics ? topic_metric_families() : queue_metric_families()) {
+        page.body += fmt::format("# HELP quern_{0} {1}\n# TYPE quern_{0} {2}\n", family.name, family.help,
+                                 family.name.ends_with("_total") ? "counter" : "gauge");
+        if (const auto lines = reading_->lines.find(family.name); lines != reading_->lines.end())
+            page.body += lines->second;
     }
-    finish(response);
+    return page;
 }
 
 std::string QueueMetrics::labels_of(const metadata::QueueName& name) const {
-    std::string labels = fmt::format("queue=\"{}\"", name.name);
+    std::string labels = fmt::format("{}=\"{}\"", metadata::is_topic_name(name.name) ? "topic" : "queue",
+                                     metadata::without_topic_mark(name.name));
     const Selection& selection = reading_->selection;
     if (!selection.spans_accounts() || (selection.account.empty() && name.account == metadata::default_account))
         return labels;
@@ -155,6 +194,27 @@ void QueueMetrics::add(const metadata::QueueRecord& record) {
     for (size_t part = 1; part < record.parts.all.size(); ++part) {
         for (const auto& [group, replica] : host.groups()) add_part(record.parts.all[part].id, host.led_state(group));
     }
+}
+
+void QueueMetrics::add_listed_topic(const metadata::QueueRecord& listed) {
+    const queue::GroupState* state = reading_->host.led_state(listed.group);
+    const auto summary = state == nullptr ? std::nullopt : state->summary(listed.id);
+    if (!summary) return;
+    if (summary->counters.live() == 0) return add_topic(listed);
+    const metadata::QueueRecord* whole = reading_->host.catalogue().find_queue(listed.id);
+    whole != nullptr ? add_topic(*whole) : reading_->unfetched.push_back(listed.id);
+}
+
+void QueueMetrics::add_topic(const metadata::QueueRecord& record) {
+    replica::ReplicaHost& host = reading_->host;
+    const queue::GroupState* state = host.led_state(record.group);
+    if (state == nullptr || !state->has_queue(record.id)) return;
+    const std::string labels = labels_of(record.name);
+    const auto line = [&](const queue::QueueMetric& metric, std::string_view more, uint64_t value) {
+        fmt::format_to(std::back_inserter(reading_->lines[metric.name]), "quern_{}{{{}{}}} {}\n", metric.name, labels,
+                       more, value);
+    };
+    reading_->queues += 1 + add_topic_series(record, *state, host.reporter().time(), line);
 }
 
 }  // namespace quern::node

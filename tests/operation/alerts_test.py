@@ -62,6 +62,13 @@ class Watched(unittest.TestCase):
         until(lambda: self.query(f'absent(ALERTS{{problem="{code}"}}) and on () count(quern_build_info) == 3'), f"{code} has ended", 90)
         self.site.await_health()
 
+    def make_backlog(self, topic):
+        """A topic whose deliveries are paused causes no alert."""
+        self.site.quern("topic", "create", topic)
+        self.site.quern("topic", "subscribe", topic, topic)
+        self.site.quern("topic", "pause", topic, "--deliveries")
+        self.site.quern("publish", topic, "one")
+
 
 class Often(Watched):
     def test_node_silent(self):
@@ -98,6 +105,11 @@ class Often(Watched):
         self.rehearse("late_deletes", "reports ignored 1 late delete in 15 min", QUEUE="reports", TIMEOUT="5m")
         self.site.quern("delete", "reports", slow)
 
+    def test_topic_filling(self):
+        self.make_backlog("small")
+        self.site.quern("topic", "set", "small", "--max-messages", 1)
+        self.rehearse("topic_filling", "Topic small is at 100% of its backlog limit, with 1 message; its deliveries are paused.", TOPIC="small", MOST="1000")
+
     def test_every_query_of_the_dashboard_and_of_keda_has_data(self):
         self.site.quern("bench", "--seconds", 2)
         migrated = self.site.json("user", "create", "migrated", "--account", "123456789012")
@@ -109,6 +121,7 @@ class Often(Watched):
             self.site.until_ok("--key", migrated["key"], "--secret-file", secret, *words)
         self.site.quern("send", "nowhere", "one", check=False)
         self.site.quern("send", "nowhere", "two", check=False)
+        self.make_backlog("held")
         panels = json.loads((DEPLOY / "grafana.json").read_text())["panels"]
         queries = [target["expr"] for panel in panels for target in panel.get("targets", [])]
         queries.append(yaml.safe_load((DEPLOY / "keda.yml").read_text())["spec"]["triggers"][0]["metadata"]["query"])
@@ -119,9 +132,10 @@ class Often(Watched):
     def test_metrics_are_well_formed_and_documented(self):
         self.site.quern("queue", "create", "listed")
         self.site.quern("send", "listed", "one")
+        self.make_backlog("listed")
         documented = (SOURCE / "docs/reference/metrics.md").read_text()
         for node in self.site.nodes:
-            for path in "/metrics", "/metrics/queues":
+            for path in "/metrics", "/metrics/queues", "/metrics/topics":
                 text = fetch(node.url() + path)[1]
                 # The counters of the first release keep their names, which lack "_total".
                 older = re.findall(r"# HELP quern_(\w+) Older name .*\n# TYPE \w+ counter", text)
@@ -232,6 +246,16 @@ class Seldom(Watched):
             self.site.quern("receive", "failing", "--visibility", "0s", check=False)
         self.rehearse("messages_stuck", "failing has 1 message stuck", QUEUE="failing", TARGET="gone")
 
+    def test_subscription_stuck(self):
+        self.site.quern("queue", "create", "billing")
+        self.site.quern("queue", "pause", "billing")
+        self.site.quern("topic", "create", "orders")
+        self.site.quern("topic", "subscribe", "orders", "billing")
+        self.site.quern("publish", "orders", "one")
+        self.rehearse("subscription_stuck", "Topic orders has 1 message waiting for billing, the oldest for .*: the queue is paused. Resume it.",
+                      lambda: self.site.quern("queue", "resume", "billing"), TOPIC="orders", QUEUE="billing")
+        self.assertEqual(self.site.counters("billing")["ready"], 1)
+
     def test_messages_expired(self):
         self.site.quern("queue", "create", "brief", "--retention", "1m")
         self.site.quern("send", "brief", "one")
@@ -280,7 +304,8 @@ class Files(unittest.TestCase):
 
     def test_each_alert_waits_for_its_time(self):
         minutes = {"group_stopped": 0.5, "node_silent": 2, "replicas_missing": 15, "disk_slow": 5, "disk_filling": 5, "clock_off": 5,
-                   "restore_unfinished": 60, "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5, "disk_stuck": 1, "messages_stuck": 5}
+                   "restore_unfinished": 60, "versions_mixed": 1440, "sends_refused": 1, "dead_letters": 5, "disk_stuck": 1, "messages_stuck": 5,
+                   "topic_filling": 1, "subscription_stuck": 5}
         tests = []
         for rule in RULES:
             code = rule["labels"]["problem"]

@@ -58,7 +58,7 @@ class Fixture(unittest.TestCase):
         cls.viewer = cls.site.make_user("viewer", "observe", "get_attributes")
 
 
-class Door(Fixture):
+class Api(Fixture):
     def post(self, name, cookie="", headers=None, url=None, **given):
         url = url or self.url
         headers = {"X-Quern": "1", "Origin": url} if headers is None else headers
@@ -73,6 +73,8 @@ class Door(Fixture):
     def live(self, cookie):
         return fetch(self.url + "/live", headers={"Cookie": cookie})
 
+
+class Door(Api):
     def test_other_sites_old_cookies_and_viewers_change_nothing(self):
         self.site.quern("queue", "create", "safe")
         self.site.quern("send", "safe", "one")
@@ -221,7 +223,7 @@ class Door(Fixture):
         self.assertEqual(console.wait(60), 0)
 
 
-class Pages(Fixture):
+class Browser(Fixture):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -231,15 +233,6 @@ class Pages(Fixture):
         options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
         cls.browser = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
         cls.addClassCleanup(cls.browser.quit)
-        site = cls.site
-        site.quern("queue", "create", "thumbnails", "--tag", "alert-after=1s")
-        site.quern("send", "thumbnails", "--lines", "-", stdin="".join(f'{{"image":"uploads/{i}.jpg","widths":[160,640]}}\n' for i in range(18204)))
-        site.make_dead_letters("invoices", 30)
-        site.quern("queue", "create", "orders")
-        orders = site.begin("sh", "-c", """while seq 50 | sed 's/.*/{"order":&,"total":"48.20"}/'; do sleep 0.2; done""", stdout=subprocess.PIPE)
-        site.begin("quern", "send", "orders", "--lines", "-", stdin=orders.stdout)
-        site.begin("quern", "receive", "orders", "--follow", "--delete", "--max", 20)
-        site.quern("send", "orders", '{"order":88213,"customer":"c_4410"}', "--delay", "10m")
 
     def setUp(self):
         self.resize(1400)
@@ -298,8 +291,7 @@ class Pages(Fixture):
                 self.browser.execute_script(source.read())
         self.assertEqual(nameless + self.browser.execute_script(AUDIT) + self.browser.execute_async_script(AXE), [], name)
 
-    def test_every_page_can_be_read_light_and_dark_wide_and_narrow(self):
-        pages = {"": "no consumer", "queues/orders": "Why it is where it is", "dead": "Review", "dead/invoices-dead": "fit into", "cluster": "safe to stop", "users": "viewer"}
+    def audit_pages(self, pages):
         for place, words in pages.items():
             self.visit(place, words)
             for theme, width in ("light", 1400), ("dark", 1400), ("light", 390), ("dark", 390):
@@ -307,6 +299,25 @@ class Pages(Fixture):
                 self.resize(width)
                 self.browser.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
                 self.audit(f"{place.replace('/', '-') or 'overview'}-{theme}-{width}")
+
+
+class Pages(Browser):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        site = cls.site
+        site.quern("queue", "create", "thumbnails", "--tag", "alert-after=1s")
+        site.quern("send", "thumbnails", "--lines", "-", stdin="".join(f'{{"image":"uploads/{i}.jpg","widths":[160,640]}}\n' for i in range(18204)))
+        site.make_dead_letters("invoices", 30)
+        site.quern("queue", "create", "orders")
+        orders = site.begin("sh", "-c", """while seq 50 | sed 's/.*/{"order":&,"total":"48.20"}/'; do sleep 0.2; done""", stdout=subprocess.PIPE)
+        site.begin("quern", "send", "orders", "--lines", "-", stdin=orders.stdout)
+        site.begin("quern", "receive", "orders", "--follow", "--delete", "--max", 20)
+        site.quern("send", "orders", '{"order":88213,"customer":"c_4410"}', "--delay", "10m")
+
+    def test_every_page_can_be_read_light_and_dark_wide_and_narrow(self):
+        pages = {"": "no consumer", "queues/orders": "Why it is where it is", "dead": "Review", "dead/invoices-dead": "fit into", "cluster": "safe to stop", "users": "viewer"}
+        self.audit_pages(pages)
 
     def test_each_kind_of_problem_has_one_row_that_does_not_repeat_the_headline(self):
         def rows(message_bytes):

@@ -1,5 +1,6 @@
 // What each metric means. A test compares this list with what a node shows, and with docs/reference/metrics.md.
-// The metrics of single queues have their texts in system/queue/counter_table.h and system/node/queue_metrics.cc.
+// The metrics of single queues have their texts in system/queue/counter_table.h and system/node/queue_metrics.cc,
+// and those of topics in system/node/topic_metrics.cc.
 #include "system/base/telemetry/metrics.h"
 
 namespace quern {
@@ -84,6 +85,7 @@ constexpr std::pair<std::string_view, std::string_view> help_texts[] = {
     {"body_segments_rewritten_total", "Segments of long-lived bodies that were compacted."},
     {"snapshot_body_bytes_sent_total", "Bytes of bodies that this node has sent with snapshots."},
     {"queues_left_out", "1 if this page omits queues; choose a longer prefix."},
+    {"topics_left_out", "1 if this page omits topics; choose a longer prefix."},
     {"groups_leading", "Older name of the leaders in groups."},
     {"disk_free_bytes", "Older name of the free bytes in disk_bytes."},
     {"balancer_sessions", "Older name of the client connections in connections."},

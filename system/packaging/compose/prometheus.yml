@@ -12,3 +12,8 @@ scrape_configs:
     params: {account: ["*"]}
     scrape_interval: 30s
     static_configs: *nodes
+  - job_name: quern-topics
+    metrics_path: /metrics/topics
+    params: {account: ["*"]}
+    scrape_interval: 30s
+    static_configs: *nodes

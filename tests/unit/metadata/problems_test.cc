@@ -160,6 +160,62 @@ TEST_F(Problems, groups_that_wait_for_other_moves_are_not_called_neglected) {
     EXPECT_TRUE(said().starts_with("Group 7 has too few replicas; 2 moves are in flight"));
 }
 
+TEST_F(Problems, a_stuck_subscription_is_named_with_its_cause_and_leaves_the_cluster_healthy) {
+    TopicReport& topic = second().topics.emplace_back(TopicReport{.name = {default_account, "~orders"},
+                                                                  .stuck = 1,
+                                                                  .queue = {default_account, "billing"},
+                                                                  .backlog = 1200,
+                                                                  .oldest_ms = 45'000});
+    const auto text_for = [&](int64_t obstacle) {
+        topic.obstacle = obstacle;
+        return find_problems(survey).at(0).text;
+    };
+    const std::string start = "Topic orders has 1,200 messages waiting for billing, the oldest for 45 s";
+    EXPECT_EQ(text_for(int64_t(ErrorCode::queue_paused)), start + ": the queue is paused. Resume it.");
+    for (const int64_t unknown : {int64_t{0}, int64_t{-1}, observed_number_max})
+        EXPECT_EQ(text_for(unknown), start + ". Check that the queue's group has a leader and keeps up.");
+    topic.stuck = 3;
+    topic.may_divert = 1;
+    EXPECT_EQ(
+        text_for(int64_t(ErrorCode::queue_does_not_exist)),
+        start +
+            ": the queue or its dead-letter queue does not exist. Create it. 2 other subscriptions are stuck, too.");
+
+    survey.reports[2].topics = {topic};  // its leader is changing
+    const std::vector<Problem> problems = find_problems(survey);
+    ASSERT_EQ(problems.size(), 1u);
+    EXPECT_EQ(problems[0].code, "subscription_stuck");
+    EXPECT_EQ(problems[0].topic, (QueueName{default_account, "orders"}));
+    EXPECT_EQ(problems[0].queue, QueueName{});
+    EXPECT_EQ(said(), healthy);
+    EXPECT_EQ(service_of(survey, problems), Service::normal);
+}
+
+TEST_F(Problems, a_topic_is_reported_before_it_is_full_and_called_full_only_at_its_own_limits) {
+    TopicReport& topic = second().topics.emplace_back(TopicReport{
+        .name = {"123456789012", "~orders"}, .messages = 80, .percent_full = 79, .queue = {default_account, "audit"}});
+    const auto found = [this] {
+        std::string all;
+        for (const Problem& problem : find_problems(survey)) all += problem.code + ": " + problem.text;
+        return all;
+    };
+    EXPECT_EQ(found(), "");
+    topic.percent_full = 80;
+    const std::string start = "topic_filling: Topic 123456789012:orders is ";
+    EXPECT_EQ(found(), start + "at 80% of its backlog limit, with 80 messages; the slowest subscriber is audit.");
+    topic.percent_full = 10;  // a large message did not fit
+    topic.refused = 2;
+    topic.paused = 1;
+    EXPECT_EQ(found(), start + "full: 2 publish attempts refused in 5 min; its deliveries are paused.");
+    EXPECT_EQ(said(), healthy);
+    topic.shortage = int64_t(Shortage::memory);
+    EXPECT_EQ(found(), "sends_refused: " + said());
+    EXPECT_EQ(said(),
+              "Topic 123456789012:orders refuses publishes because a node's message memory is nearly full: 2 publish "
+              "attempts refused in 5 min.");
+    EXPECT_EQ(service_of(survey, find_problems(survey)), Service::refusing_sends);
+}
+
 TEST(AlertAfter, a_tag_that_is_no_time_changes_nothing) {
     QueueRecord queue;
     for (const auto& [tag, ms] : {std::pair<const char*, int64_t>{"2h", 7'200'000},

@@ -22,8 +22,9 @@ bool QueueAlarms::announce(QueueId queue, const char* kind, const std::string& t
         unnamed_.push_back(queue);
         return false;
     }
-    const std::string sentence = "Queue " + metadata::shown_name(known->name) + text;
-    traffic_.events.add({time, kind, sentence});
+    const bool is_topic = metadata::is_topic_name(known->name.name);
+    const std::string sentence = (is_topic ? "Topic " : "Queue ") + metadata::shown_name(known->name) + text;
+    traffic_.events.add({time, std::string(is_topic ? "topic_" : "queue_") + kind, sentence});
     env_.log.write(LogLevel::info, {"host", "queue_alarm"}, sentence);
     return true;
 }
@@ -33,8 +34,11 @@ void QueueAlarms::update(const std::map<QueueId, uint64_t>& stuck, ClusterTime t
     std::erase_if(announced_stuck_, [&stuck](QueueId queue) { return !stuck.contains(queue); });
     for (const auto& [queue, count] : stuck) {
         if (announced_stuck_.contains(queue)) continue;
-        const std::string text = " has " + counted_text(count, "message") + " stuck on the way to another queue";
-        if (announce(queue, "queue_messages_stuck", text, time)) announced_stuck_.insert(queue);
+        const std::optional<QueueNames::Known> known = names_.find(queue);
+        const bool is_topic = known && metadata::is_topic_name(known->name.name);
+        const std::string text = " has " + counted_text(count, "message") + " stuck on the way to " +
+                                 (is_topic ? "a subscribed queue" : "another queue");
+        if (announce(queue, "messages_stuck", text, time)) announced_stuck_.insert(queue);
     }
     std::erase_if(expired_,
                   [&](const auto& one) { return one.second.count.total(now) == 0 || is_silenced(one.first); });
@@ -46,7 +50,7 @@ void QueueAlarms::update(const std::map<QueueId, uint64_t>& stuck, ClusterTime t
     for (auto& [queue, expired] : expired_) {
         if (expired.unannounced == 0 || now < expired.next_announcement) continue;
         const std::string text = " had " + counted_text(expired.unannounced, "message") + " expire unreceived";
-        if (!announce(queue, "queue_messages_expired", text, time)) continue;
+        if (!announce(queue, "messages_expired", text, time)) continue;
         expired.unannounced = 0;
         expired.next_announcement = now + announcement_pause;
     }

@@ -11,7 +11,7 @@ public:
     // All arguments outlive this object.
     QueueAlarms(Env& env, Traffic& traffic, QueueNames& names) : env_(env), traffic_(traffic), names_(names) {}
 
-    // `stuck` has the number of stuck messages in each queue.
+    // `stuck` has the number of stuck messages in each queue and topic.
     void update(const std::map<QueueId, uint64_t>& stuck, ClusterTime time);
     void add_reports(std::vector<metadata::QueueReport>& reports) const;
 
@@ -22,7 +22,7 @@ private:
         Instant next_announcement{};
     };
     bool is_silenced(QueueId queue) const;
-    // Returns false while the queue's name is not known.
+    // Returns false while the queue's name is not known. The event's kind is `kind` behind "queue_" or "topic_".
     bool announce(QueueId queue, const char* kind, const std::string& text, ClusterTime time);
 
     Env& env_;

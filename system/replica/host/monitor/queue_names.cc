@@ -16,6 +16,10 @@ QueueNames::Known known_of(const metadata::QueueRecord& record, const metadata::
             metadata::alert_after_ms(whole)};
 }
 
+QueueNames::Subscriber subscriber_of(const metadata::Subscription& subscription) {
+    return {subscription.queue, !subscription.dead_letter_queue.empty()};
+}
+
 }  // namespace
 
 std::optional<QueueNames::Known> QueueNames::find(QueueId queue) const {
@@ -26,6 +30,16 @@ std::optional<QueueNames::Known> QueueNames::find(QueueId queue) const {
     }
     const auto fetched = fetched_.find(queue);
     return fetched == fetched_.end() ? std::nullopt : fetched->second.known;
+}
+
+std::optional<QueueNames::Subscriber> QueueNames::subscriber(QueueId topic, SubscriptionId subscription) const {
+    if (const metadata::QueueRecord* record = groups_.catalogue().find_queue(topic)) {
+        const metadata::Subscription* found = record->find_subscription(subscription);
+        return found == nullptr ? std::nullopt : std::optional(subscriber_of(*found));
+    }
+    const auto fetched = fetched_.find(topic);
+    if (fetched == fetched_.end() || !fetched->second.subscribers.contains(subscription)) return std::nullopt;
+    return fetched->second.subscribers.at(subscription);
 }
 
 void QueueNames::want(const std::vector<QueueId>& queues) {
@@ -53,6 +67,10 @@ void QueueNames::fetch_next() {
                 return wanted_.clear();
             const auto& record = answer->record;
             fetched_[queue] = {record ? std::optional(known_of(*record, *record)) : std::nullopt, env_.clock.now()};
+            if (record) {
+                for (const metadata::Subscription& subscription : record->policies->subscriptions)
+                    fetched_[queue].subscribers[subscription.id] = subscriber_of(subscription);
+            }
             fetch_next();
         }));
     }

@@ -14,11 +14,16 @@ public:
         metadata::QueueName name;
         int64_t alert_after_ms = 0;
     };
+    struct Subscriber {
+        metadata::QueueName queue;
+        bool has_dead_letter_queue = false;
+    };
 
     QueueNames(Env& env, const HostedGroups& groups, CatalogueCalls& calls)
         : env_(env), groups_(groups), calls_(calls) {}
 
     std::optional<Known> find(QueueId queue) const;
+    std::optional<Subscriber> subscriber(QueueId topic, SubscriptionId subscription) const;
     // Fetches those of these queues that are not known, or were fetched long ago. Forgets what nobody wants any more.
     void want(const std::vector<QueueId>& queues);
 
@@ -26,6 +31,7 @@ private:
     struct Fetched {
         std::optional<Known> known;
         Instant at;
+        std::map<SubscriptionId, Subscriber> subscribers{};
     };
     void fetch_next();
 

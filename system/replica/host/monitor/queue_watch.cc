@@ -31,19 +31,6 @@ Instant first_guess_of_served(const Summary& queue, Instant now, ClusterTime tim
 
 }  // namespace
 
-void RecentCount::add(Instant now, uint64_t count) {
-    if (count == 0) return;
-    std::erase_if(parts_, [&](const auto& part) { return now - part.first >= window_; });
-    if (parts_.empty() || now - parts_.back().first >= window_ / 60) parts_.emplace_back(now, 0);
-    parts_.back().second += count;
-}
-
-int64_t RecentCount::total(Instant now) const {
-    uint64_t sum = 0;
-    for (const auto& [begun, count] : parts_) sum += now - begun < window_ ? count : 0;
-    return static_cast<int64_t>(sum);
-}
-
 QueueWatch::Watched::Watched(Instant now)
     : served(now),
       moved(now),
@@ -76,6 +63,7 @@ void QueueWatch::survey(ClusterTime time, Candidates& candidates) {
         const queue::GroupState* state = groups_.led_state(surveyed_group_);
         const auto visit = [&](const Summary& queue) {
             --left;
+            if (queue.is_topic) return topics_.visit(surveyed_group_, queue, time);
             const Candidate found = candidate_of(surveyed_group_, queue, time);
             if (candidates.size() < watched_max || found.ranks != Candidate{}.ranks)
                 candidates.emplace(queue.queue, found);
@@ -93,7 +81,7 @@ void QueueWatch::add_busiest(Instant now, Candidates& candidates) {
         const uint64_t work = service.work() - std::min(std::exchange(led.work, service.work()), service.work());
         if (work == 0 || candidates.size() < watched_max) continue;
         for (const QueueMeter::Share& share : service.queue_meter().busiest(watched_max)) {
-            if (!service.state().has_queue(share.queue)) continue;
+            if (!service.state().has_queue(share.queue) || service.state().attributes(share.queue)->topic) continue;
             candidates.emplace(share.queue, Candidate{group}).first->second.ranks[working] =
                 static_cast<int64_t>(work * share.per_mille);
         }
@@ -151,6 +139,10 @@ void QueueWatch::take_news(Instant now) {
     std::erase_if(watched_, [&](const auto& one) { return is_gone(one.first, one.second.group); });
     for (const auto& [id, news] : groups_.traffic().take_queue_news()) {
         if (is_gone(id, news.group)) continue;
+        if (groups_.led_state(news.group)->attributes(id)->topic) {
+            topics_.take_news(id, news, now);
+            continue;
+        }
         Watched& queue = watched_.try_emplace(id, now).first->second;
         queue.group = news.group;
         queue.refused.add(now, news.refused);
@@ -166,6 +158,7 @@ void QueueWatch::take_news(Instant now) {
 }
 
 void QueueWatch::measure(Instant now, ClusterTime time) {
+    topics_.sweep(now, time);
     take_news(now);
     Candidates candidates;
     for (auto& [id, queue] : watched_) {
@@ -240,12 +233,12 @@ metadata::QueueReport QueueWatch::report_of(const Watched& queue, Instant now, C
 }
 
 std::vector<metadata::QueueReport> QueueWatch::report(const metadata::Look& look, Instant now, ClusterTime time) {
-    std::vector<QueueId> ids;
+    std::vector<QueueId> ids = topics_.topics();
     for (const auto& [group, replica] : groups_.replicas()) {
         const queue::GroupState* state = groups_.led_state(group);
         for (size_t i = 0; state != nullptr && i < look.queues.size() && watched_.size() < 2 * watched_max; ++i) {
             const std::optional<Summary> summary = state->summary(look.queues[i]);
-            if (!summary) continue;
+            if (!summary || summary->is_topic) continue;
             const auto [place, is_new] = watched_.try_emplace(summary->queue, now);
             if (is_new) {
                 place->second.last = *summary;

@@ -1,32 +1,23 @@
 // Watches the queues that matter among those that this node leads: those that wait longest, the busiest ones, and those
 // that are in trouble or that somebody looks at. Each second it also surveys a slice of all others. So its time and
 // memory do not grow with their number, but with a million queues it takes minutes to find one that has begun to wait.
+// The topics that it comes across go to a TopicWatch.
 #pragma once
 
 #include "system/replica/host/monitor/pulse.h"
 #include "system/replica/host/monitor/queue_names.h"
+#include "system/replica/host/monitor/recent_count.h"
+#include "system/replica/host/monitor/topic_watch.h"
 #include "system/replica/host/registry/hosted_groups.h"
 
 namespace quern::replica {
-
-// Counts what has happened within a time, to a sixtieth of it.
-class RecentCount {
-public:
-    explicit RecentCount(Duration window) : window_(window) {}
-    void add(Instant now, uint64_t count);
-    int64_t total(Instant now) const;
-
-private:
-    Duration window_;
-    std::vector<std::pair<Instant, uint64_t>> parts_;
-};
 
 class QueueWatch {
 public:
     static constexpr size_t watched_max = 140;
     static constexpr size_t surveyed_per_round = 2048;
 
-    QueueWatch(HostedGroups& groups, QueueNames& names) : groups_(groups), names_(names) {}
+    QueueWatch(HostedGroups& groups, QueueNames& names) : groups_(groups), names_(names), topics_(groups, names) {}
 
     void measure(Instant now, ClusterTime time);
     // Reports all watched queues, and those that the look names, which are watched from now on.
@@ -34,6 +25,7 @@ public:
     // Returns the queues whose dead letters or redriven messages do not leave, and how many those are.
     std::map<QueueId, uint64_t> stuck_queues(Instant now) const;
     size_t size() const { return watched_.size(); }
+    const TopicWatch& topics() const { return topics_; }
 
 private:
     struct Watched {
@@ -86,6 +78,7 @@ private:
 
     HostedGroups& groups_;
     QueueNames& names_;
+    TopicWatch topics_;
     std::map<QueueId, Watched> watched_;
     std::map<GroupId, Led> led_;
     GroupId surveyed_group_;

@@ -144,7 +144,9 @@ void Reporter::measure() {
     const ClusterTime shown = time();
     measure_groups(now - std::exchange(measured_, now), shown);
     queues_.measure(now, shown);
-    alarms_.update(queues_.stuck_queues(now), shown);
+    std::map<QueueId, uint64_t> stuck = queues_.stuck_queues(now);
+    stuck.merge(queues_.topics().stuck_topics(shown));
+    alarms_.update(stuck, shown);
     measure_shortage();
     note_events(shown);
     Traffic& traffic = groups_.traffic();
@@ -231,12 +233,13 @@ metadata::HealthReport Reporter::report(const metadata::Look& look) {
     report.certificate_ends_ms = reported_certificate_expiry_ms(env.metrics, env.clock.wall().latest.ns);
     for (const auto& [id, known] : known_) {
         const QueueService* data = groups_.data(id);
-        report.replicas.push_back(
-            {id, data == nullptr ? 0 : static_cast<int64_t>(data->state().queue_count()), known.entries_per_second});
+        const size_t queues = data == nullptr ? 0 : data->state().queue_count() - data->state().topics().size();
+        report.replicas.push_back({id, static_cast<int64_t>(queues), known.entries_per_second});
     }
     report.needed = metadata::groups_stopped_by(health_.survey(), {host_.self()}).empty() ? 0 : 1;
     report.queues = queues_.report(look, now, time());
     alarms_.add_reports(report.queues);
+    report.topics = queues_.topics().report(now, time());
     report.events = groups_.traffic().events.find(look);
     return report;
 }
