@@ -45,3 +45,8 @@ endforeach()
 if(QUERN_FULL_TESTS)
     set_tests_properties(clients.sns.JavaScript PROPERTIES RESOURCE_LOCK node_modules)
 endif()
+if(QUERN_FULL_TESTS)
+    add_test(NAME clients.fan_out COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/fan_out_test.py)
+    set_tests_properties(clients.fan_out PROPERTIES TIMEOUT 1500 SKIP_RETURN_CODE 77 RESOURCE_LOCK node_modules
+                         ENVIRONMENT QUERN_BUILD=${CMAKE_BINARY_DIR})
+endif()
