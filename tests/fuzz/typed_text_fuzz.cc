@@ -58,5 +58,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     (void)parse_switch(text);
     require_of_text(!cli::parse_pairs(text).pairs.empty());
     if (const auto queue = cli::parse_queue_reference(text)) require_of_text(!queue->name.empty());
+    if (const auto topic = cli::parse_topic_arn(text)) require_of_text(topic->name.size() > 1);
     return 0;
 }
