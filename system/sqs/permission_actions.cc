@@ -68,7 +68,9 @@ public:
         }
         // A policy from a lower level keeps its meaning, so that its conditional statements do not come into force.
         Caller reader = caller_;
-        if (!says_what_holds(*status->record.policies, reader)) reader.level = lossless_level - 1;
+        for (const uint32_t earlier : {lossless_level, lossless_level - 1}) {
+            if (!says_what_holds(*status->record.policies, reader)) reader.level = std::min(reader.level, earlier);
+        }
         if (!says_what_holds(*status->record.policies, reader)) {
             return refuse_unless_applied(
                 {FaultKind::invalid_attribute_value,

@@ -22,12 +22,19 @@ bool stranger_may_send(std::vector<metadata::Statement> statements) {
         .allowed;
 }
 
-void fuzz_text(std::string_view text, uint32_t level) {
+bool topic_may_deliver(std::vector<metadata::Statement> statements) {
+    metadata::QueueRecord queue;
+    queue.name = {metadata::default_account, "q"};
+    queue.policies = metadata::QueuePolicies{.statements = std::move(statements)};
+    return metadata::may_deliver({"111122223333", "~t"}, {}, queue, false);
+}
+
+void fuzz_text(std::string_view text, uint32_t level, std::string_view name = "q") {
     sqs::Caller caller{UserId(1), "u", metadata::default_account, "r", "sqs", "http://h", {}, {}, "r"};
     caller.level = level;
-    const bool has_mistake = !sqs::find_policy_mistake(text, caller, "q").empty();
+    const bool has_mistake = !sqs::find_policy_mistake(text, caller, name).empty();
     metadata::QueuePolicies policies;
-    if (const auto fault = sqs::read_policy(text, caller, "q", policies)) {
+    if (const auto fault = sqs::read_policy(text, caller, name, policies)) {
         if (!has_mistake && fault->kind != sqs::FaultKind::over_limit) std::abort();
         return;
     }
@@ -37,6 +44,7 @@ void fuzz_text(std::string_view text, uint32_t level) {
         }
     }
     stranger_may_send(policies.statements);
+    topic_may_deliver(policies.statements);
 }
 
 void fuzz_condition(std::string_view text) {
@@ -44,17 +52,21 @@ void fuzz_condition(std::string_view text) {
     if (lines.size() < 2) return;
     const metadata::Condition condition{lines[0], lines[1], {lines.begin() + 2, lines.end()}};
     const metadata::ActionSet send = metadata::action_bit(metadata::Action::send);
-    const bool allowed = stranger_may_send({{metadata::Effect::allow, send, {"*"}, {condition}}});
-    const bool denied = !stranger_may_send(
-        {{metadata::Effect::allow, send, {"*"}}, {metadata::Effect::deny, send, {"*"}, {condition}}});
-    if ((allowed && !denied) || (metadata::find_flaw(condition) && (allowed || !denied))) std::abort();
+    for (const auto may_send : {stranger_may_send, topic_may_deliver}) {
+        const bool allowed = may_send({{metadata::Effect::allow, send, {"*"}, {condition}}});
+        const bool denied =
+            !may_send({{metadata::Effect::allow, send, {"*"}}, {metadata::Effect::deny, send, {"*"}, {condition}}});
+        if ((allowed && !denied) || (metadata::find_flaw(condition) && (allowed || !denied))) std::abort();
+    }
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const std::string_view text = quern::as_text({data, size});
-    for (const uint32_t level : {quern::lossless_level - 1, quern::lossless_level}) fuzz_text(text, level);
+    for (const uint32_t level : {quern::lossless_level - 1, quern::lossless_level, quern::evidence_level})
+        fuzz_text(text, level);
+    fuzz_text(text, quern::evidence_level, "~t");
     fuzz_condition(text);
     return 0;
 }

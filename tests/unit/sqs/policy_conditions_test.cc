@@ -109,7 +109,8 @@ TEST_F(PolicyConditions, that_are_malformed_are_refused_with_the_cause) {
 }
 
 // So a user who only creates queues can still set it.
-TEST_F(PolicyConditions, an_allow_for_a_topic_gives_nothing_away) {
+TEST_F(PolicyConditions, an_allow_for_a_topic_gives_nothing_away_in_a_cluster_without_topics) {
+    caller.level = lossless_level;
     const std::string topic =
         R"("Action":"sqs:SendMessage","Condition":{"ArnEquals":{"aws:SourceArn":"arn:aws:sns:eu:1:t"}})";
     for (const std::string principal : {R"("Principal":"*",)", R"("Principal":{"Service":"sns.amazonaws.com"},)"}) {
