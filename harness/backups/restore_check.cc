@@ -104,6 +104,18 @@ Result<void> restore_in_two_attempts(RestoreSite& site, const backup::Contents& 
     return wrong(fmt::format("the restore reports other differences than there are: {}", fmt::join(differences, "; ")));
 }
 
+// Returns the attributes with which a queue drops none of these messages.
+QueueAttributes enlarged_for(const std::vector<BackedUpMessage>& saved, QueueAttributes attributes) {
+    uint64_t bytes = 0;
+    for (const BackedUpMessage& message : saved) bytes += message.content.size();
+    const auto enlarge = [&](uint64_t& limit, uint64_t held) {
+        if (attributes.overflow == Overflow::drop_oldest && limit != 0) limit = std::max(limit, held);
+    };
+    enlarge(attributes.queue_messages_max, saved.size());
+    enlarge(attributes.queue_bytes_max, bytes);
+    return attributes;
+}
+
 Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, const QueueRecord& was,
                            Transit& transit, Delivered& delivered) {
     const std::string& name = was.name.name;
@@ -114,18 +126,9 @@ Result<void> compare_queue(RestoreSite& site, const backup::Contents& contents, 
     std::vector<BackedUpMessage> saved = messages_in(contents, was);
     if (was.parts.all.size() > 1)
         std::ranges::sort(saved, {}, [](const BackedUpMessage& one) { return std::pair(one.sent, one.id); });
-    QueueAttributes attributes = was.attributes;
-    uint64_t bytes = 0;
+    QueueAttributes attributes = enlarged_for(saved, was.attributes);
     ClusterTime oldest = ClusterTime::never();
-    for (const BackedUpMessage& message : saved) {
-        bytes += message.content.size();
-        oldest = std::min(oldest, message.sent);
-    }
-    const auto enlarge = [&](uint64_t& limit, uint64_t held) {
-        if (attributes.overflow == Overflow::drop_oldest && limit != 0) limit = std::max(limit, held);
-    };
-    enlarge(attributes.queue_messages_max, saved.size());
-    enlarge(attributes.queue_bytes_max, bytes);
+    for (const BackedUpMessage& message : saved) oldest = std::min(oldest, message.sent);
     const int64_t life_ms = std::min<int64_t>(86'400'000, attributes.retention_ms / 2);
     const ClusterTime earliest = is.created.plus_ms(life_ms - attributes.retention_ms);
     if (is.modified.ms - is.created.ms >= life_ms / 4)
