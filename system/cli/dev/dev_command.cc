@@ -25,6 +25,8 @@ struct DevOptions {
     std::optional<std::string> queues;
     bool emulator = false;
     std::string listen = "127.0.0.1";
+    std::string account;
+    bool ignores_policies = false;
 };
 
 // Returns the name by which this program was called. The script of a checkout sets it.
@@ -93,7 +95,9 @@ Result<int> emulate(const GlobalOptions& global, const DevOptions& options, cons
     Result<QueuesFile> queues = declared_queues(options);
     if (!queues) return fail(std::move(queues.error()));
     const std::string directory = command.count("--data") > 0 ? request.directory : "";
-    return run_emulator({*sqs, directory, request.region, std::move(*queues)}, global.json);
+    queues->enforces_policies = !options.ignores_policies;
+    const EmulatorSettings settings{*sqs, request.region, options.account, options.ignores_policies};
+    return run_emulator({settings, directory, std::move(*queues)}, global.json);
 }
 
 // Returns what is wrong with options whose range depends on others; empty if nothing is.
@@ -110,10 +114,17 @@ std::string_view misuse_of_dev(const DevOptions& options, const CLI::App& comman
 CLI::Option* add_emulator_options(CLI::App* command, const std::shared_ptr<DevOptions>& options) {
     CLI::Option* emulator = command->add_flag(
         "--emulator", options->emulator,
-        "stand in for Amazon SQS in tests: one node, any credentials, and no data kept unless --data is given");
+        "stand in for Amazon SQS and SNS in tests: one node, any credentials, and no data kept unless --data is given");
     command->add_option("--listen", options->listen, "the emulator's IP address; 0.0.0.0 in a container")
         ->capture_default_str()
         ->type_name("ADDRESS")
+        ->needs(emulator);
+    command->add_option("--account", options->account, "the emulator's AWS account; default 000000000000")
+        ->type_name("DIGITS")
+        ->needs(emulator);
+    command
+        ->add_flag("--ignore-policies", options->ignores_policies,
+                   "the emulator records queue and topic policies, but does not enforce them")
         ->needs(emulator);
     command
         ->add_option_function<std::string>(

@@ -18,12 +18,14 @@ std::string emulator_banner(const EmulatorSession& session, const EmulatorReques
                             const std::string& console, Duration startup) {
     const DevCluster& layout = session.directory().layout();
     return fmt::format(
-        R"(Quern's SQS emulator is ready after {time}. It is for tests only:
+        R"(Quern's SQS and SNS emulator is ready after {time}. It is for tests only:
   it accepts any credentials, records encryption and KMS attributes without effect,
   accepts late deletes, and trusts a proxy on this machine.
 
   endpoint  http://{sqs}
   region    {regions}
+  account   {account}
+  policies  {policies}
   queues    {queues}
   data      {data}{fate}
   console   {console}
@@ -38,8 +40,9 @@ Ctrl-C stops it.)",
         fmt::arg("time", duration_text(startup.to_milliseconds())), fmt::arg("sqs", session.sqs_endpoint().to_string()),
         fmt::arg("regions", request.region.empty() ? "any; all regions have the same queues"
                                                    : request.region + "; others have their own queues"),
-        fmt::arg("queues", report.done.empty() ? "none declared" : summary_of(report)),
-        fmt::arg("data", layout.directory),
+        fmt::arg("account", session.account()),
+        fmt::arg("policies", request.ignores_policies ? "recorded without effect" : "enforced"),
+        fmt::arg("queues", report.empty() ? "none declared" : summary_of(report)), fmt::arg("data", layout.directory),
         fmt::arg("fate", session.directory().is_temporary() ? " (deleted when it stops)" : ""),
         fmt::arg("console", console), fmt::arg("region", request.region.empty() ? "us-east-1" : request.region),
         fmt::arg("native", session.ports().client->endpoint().to_string()), fmt::arg("secret", layout.secret_file()));
@@ -49,11 +52,15 @@ std::string emulator_json(const EmulatorSession& session, const EmulatorRequest&
     const DevCluster& layout = session.directory().layout();
     json::Json queues = json::Json::array();
     for (const DeclaredQueue& queue : request.queues.queues) queues.push_back(queue.name);
+    json::Json topics = json::Json::array();
+    for (const DeclaredTopic& topic : request.queues.topics) topics.push_back(topic.name);
     return json::text_of(json::Json{
         {"endpoint", "http://" + session.sqs_endpoint().to_string()},
         {"port", session.sqs_endpoint().port},
         {"region", request.region.empty() ? json::Json() : json::Json(request.region)},
+        {"account", session.account()},
         {"queues", std::move(queues)},
+        {"topics", std::move(topics)},
         {"data", layout.directory},
         {"client", session.ports().client->endpoint().to_string()},
         {"admin", session.ports().admin->endpoint().to_string()},
@@ -83,6 +90,10 @@ Result<Endpoint> emulator_address(const std::string& listen, std::optional<uint1
 Result<int> run_emulator(const EmulatorRequest& request, bool json) {
     if (!request.region.empty()) {
         if (Result<void> valid = metadata::validate_region(request.region); !valid) return fail(valid.error());
+    }
+    if (!request.account.empty() && !metadata::validate_account(request.account)) {
+        const std::string text = "--account must be 12 digits, but is " + printable(request.account);
+        return fail(Error(ErrorCode::invalid_argument, text).with_advice());
     }
     os::OsOptions options;
     options.log_level = LogLevel::error;

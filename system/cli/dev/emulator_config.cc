@@ -8,6 +8,7 @@
 #include "system/base/emulator_id.h"
 #include "system/files/private_file.h"
 #include "system/io/endpoint_text.h"
+#include "system/metadata/types.h"
 #include "system/os/toml.h"
 #include "system/sdk/client_file.h"
 
@@ -38,7 +39,7 @@ Result<EmulatorPorts> reserve_emulator_ports(const Endpoint& sqs, const toml::ta
 }
 
 std::string emulator_config(const DevCluster& layout, const std::string& id, const EmulatorPorts& ports,
-                            const std::string& region) {
+                            const EmulatorSettings& settings) {
     const Endpoint& peer = ports.peer->endpoint();
     toml::array nodes;
     nodes.push_back(toml::table{{"id", int64_t{1}},
@@ -62,7 +63,9 @@ std::string emulator_config(const DevCluster& layout, const std::string& id, con
         {"audit_level", "off"},
         {"nodes", std::move(nodes)},
     };
-    if (!region.empty()) table.insert("sqs_region", region);
+    if (!settings.region.empty()) table.insert("sqs_region", settings.region);
+    if (settings.account != metadata::default_account) table.insert("emulator_account", settings.account);
+    if (settings.ignores_policies) table.insert("emulator_ignores_policies", true);
     std::ostringstream text;
     text << "# `quern dev --emulator` writes this file at each start.\n" << toml::toml_formatter(table) << '\n';
     return std::move(text).str();
@@ -70,20 +73,26 @@ std::string emulator_config(const DevCluster& layout, const std::string& id, con
 
 }  // namespace
 
-Result<EmulatorPorts> configure_emulator(const DevCluster& layout, const Endpoint& sqs, const std::string& region,
-                                         Entropy& entropy) {
+Result<EmulatorPorts> configure_emulator(const DevCluster& layout, EmulatorSettings& settings, Entropy& entropy) {
     std::error_code ignored;
     Result<toml::table> earlier = toml::table();
     if (std::filesystem::exists(layout.data_directory(1), ignored)) earlier = os::read_toml(layout.emulator_file());
     if (!earlier) return fail(std::move(earlier.error()));
-    Result<EmulatorPorts> ports = reserve_emulator_ports(sqs, *earlier);
+    const std::string account = (*earlier)["emulator_account"].value_or(metadata::default_account);
+    if (settings.account.empty()) settings.account = account;
+    if (!earlier->empty() && settings.account != account) {
+        const std::string text = fmt::format(
+            "{} holds the queues of account {}; omit --account, or choose another --data", layout.directory, account);
+        return fail(Error(ErrorCode::invalid_argument, text).with_advice());
+    }
+    Result<EmulatorPorts> ports = reserve_emulator_ports(settings.sqs, *earlier);
     if (!ports) return ports;
     const std::string id =
         (*earlier)["cluster"].value_or(fmt::format("{:016x}{:016x}", emulator_id_prefix, entropy.next()));
     const sdk::ClientFile client{{ports->client->endpoint().to_string()}, "admin", layout.secret_file(), {}};
     // The configuration comes first, since it marks the directory as an emulator's.
     Result<void> done =
-        files::write_whole_file(layout.emulator_file(), emulator_config(layout, id, *ports, region), 0640);
+        files::write_whole_file(layout.emulator_file(), emulator_config(layout, id, *ports, settings), 0640);
     if (done) done = write_dev_secrets(layout, entropy);
     if (done) done = files::write_whole_file(layout.client_file(), sdk::to_toml(client), 0640);
     if (!done) return fail(std::move(done.error()));

@@ -16,9 +16,14 @@ struct EmulatorPorts {
     std::unique_ptr<os::PortReservation> admin;
 };
 
-// Keeps the cluster id and the secrets of a directory that has data. An empty `region` gives all regions the same
-// queues.
-Result<EmulatorPorts> configure_emulator(const DevCluster& layout, const Endpoint& sqs, const std::string& region,
-                                         Entropy& entropy);
+struct EmulatorSettings {
+    Endpoint sqs;
+    std::string region;   // empty: all regions have the same queues
+    std::string account;  // of all clients; empty: that of the directory's data, or else the default one
+    bool ignores_policies = false;
+};
+
+// Keeps the cluster id, the account and the secrets of a directory that has data. Fills in an empty account.
+Result<EmulatorPorts> configure_emulator(const DevCluster& layout, EmulatorSettings& settings, Entropy& entropy);
 
 }  // namespace quern::cli

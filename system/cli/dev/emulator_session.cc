@@ -12,7 +12,7 @@ namespace quern::cli {
 namespace {
 
 constexpr Duration emulator_start_timeout = Duration::seconds(60);
-constexpr Duration emulator_stop_timeout = Duration::seconds(5);
+constexpr Duration emulator_stop_timeout = Duration::seconds(15);
 constexpr Duration emulator_poll_interval = Duration::milliseconds(2);
 
 // A closed terminal stops the emulator cleanly too, unless it runs under nohup.
@@ -40,7 +40,8 @@ Result<ApplyReport> EmulatorSession::start(const EmulatorRequest& request) {
     Result<std::unique_ptr<EmulatorDirectory>> directory = EmulatorDirectory::open(request.directory);
     if (!directory) return fail(std::move(directory.error()));
     directory_ = std::move(*directory);
-    Result<EmulatorPorts> ports = configure_emulator(directory_->layout(), request.sqs, request.region, env_.entropy);
+    settings_ = request;
+    Result<EmulatorPorts> ports = configure_emulator(directory_->layout(), settings_, env_.entropy);
     if (!ports) return fail(std::move(ports.error()));
     ports_ = std::move(*ports);
 

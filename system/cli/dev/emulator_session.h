@@ -15,10 +15,8 @@
 
 namespace quern::cli {
 
-struct EmulatorRequest {
-    Endpoint sqs;
+struct EmulatorRequest : EmulatorSettings {
     std::string directory;  // empty: a temporary one
-    std::string region;     // empty: all regions have the same queues
     QueuesFile queues;
 };
 
@@ -39,6 +37,7 @@ public:
     // These are valid after start() has succeeded.
     const EmulatorDirectory& directory() const { return *directory_; }
     const EmulatorPorts& ports() const { return ports_; }
+    const std::string& account() const { return settings_.account; }
     // Returns the address at which programs on this machine reach the SQS port.
     Endpoint sqs_endpoint() const;
     client::Options client_options() const;
@@ -60,6 +59,7 @@ private:
     std::optional<os::ChildExit> exit_;
     os::Signals signals_;
     std::unique_ptr<EmulatorDirectory> directory_;
+    EmulatorSettings settings_;
     EmulatorPorts ports_;
     std::unique_ptr<os::ChildProcess> node_;
     std::unique_ptr<client::Client> client_;

@@ -13,7 +13,8 @@ Result<metadata::QueuePolicies> policies_of_document(const std::string& document
     owner.own_region = region;
     owner.level = context.level;
     owner.port_has_tls = context.port_has_tls;
-    std::string mistake = sqs::find_policy_mistake(document, owner, queue.name);
+    owner.enforces_policies = context.enforces_policies;
+    std::string mistake = context.enforces_policies ? sqs::find_policy_mistake(document, owner, queue.name) : "";
     if (region == "*" && mistake.ends_with(owner.arn_of(queue.name))) mistake += "; specify its region with --region";
     if (!mistake.empty()) return fail(ErrorCode::invalid_argument, mistake);
     metadata::QueuePolicies policies;

@@ -14,6 +14,7 @@ struct PolicyContext {
     std::string region = "*";  // "*": not known, so only resources of all regions match; empty: the cluster has none
     uint32_t level = newest_level;
     bool port_has_tls = false;
+    bool enforces_policies = true;  // false: only the text counts, so no statement is checked
 };
 
 // Fails with invalid_argument if the document is not valid, or if one of its statements would have no effect.

@@ -317,6 +317,22 @@ Error without_advice_on_options(Error error) {
     return error;
 }
 
+// For a text that is not TOML: true if it has one of the sections of ElasticMQ's HOCON.
+bool is_of_elasticmq(std::string_view text) {
+    constexpr std::array<std::string_view, 5> marks{"include classpath", "node-address", "rest-sqs", "queues {",
+                                                    "queues{"};
+    return std::ranges::any_of(marks, [text](std::string_view mark) { return text.find(mark) != text.npos; });
+}
+
+Error not_a_queue_file(const std::string& name) {
+    return Error(ErrorCode::invalid_argument,
+                 name +
+                     " is a configuration of ElasticMQ, but a queue file is TOML. Write each queue as [[queues]], "
+                     "followed by name = \"...\"; defaultVisibilityTimeout becomes visibility, receiveMessageWait "
+                     "becomes receive_wait, and deadLettersQueue becomes dead_letter_queue and max_receives")
+        .with_advice();
+}
+
 }  // namespace
 
 std::string DeclaredQueue::request_name() const { return is_topic ? client::marked_topic(name) : name; }
@@ -345,7 +361,7 @@ Error QueuesFile::locate(const DeclaredTopic& topic, const DeclaredSubscription&
 
 Result<QueuesFile> parse_queues_file(std::string_view text, const std::string& name) {
     const Result<toml::table> table = os::parse_toml(text, name);
-    if (!table) return fail(table.error());
+    if (!table) return fail(is_of_elasticmq(text) ? not_a_queue_file(name) : table.error());
     constexpr std::string_view form =
         "begin each queue with [[queues]] and each topic with [[topics]], followed by name = \"...\"";
     for (const auto& [key, value] : *table) {

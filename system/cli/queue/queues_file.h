@@ -49,6 +49,7 @@ struct QueuesFile {
     std::string name;  // for errors
     std::vector<DeclaredQueue> queues;
     std::vector<DeclaredTopic> topics{};
+    bool enforces_policies = true;  // false, for an emulator: only their text is stored
 
     // Puts file, line, queue and key before the error's text. `key` may be empty.
     Error locate(const DeclaredQueue& queue, std::string_view key, Error error) const;

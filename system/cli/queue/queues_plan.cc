@@ -52,11 +52,13 @@ std::string fault_of_new_name(const std::string& queue, const ExistingQueues& ex
     return queue.starts_with(existing.region + ':') ? "that is the cluster's own region; use the plain name" : "";
 }
 
-Result<void> add_declared_policy(const std::string& document, const ExistingQueues& existing, PlannedQueue& plan) {
+Result<void> add_declared_policy(const QueuesFile& file, const ExistingQueues& existing, PlannedQueue& plan) {
+    const std::string& document = *plan.declared->policy;
     plan.given.mask |= metadata::policy_bit;
     if (document.empty()) return {};
     const metadata::QueueName name = metadata::resolve_queue_name(plan.declared->request_name(), existing.account);
-    const Result<metadata::QueuePolicies> policy = policies_of_document(document, name, {existing.region});
+    const Result<metadata::QueuePolicies> policy =
+        policies_of_document(document, name, {.region = existing.region, .enforces_policies = file.enforces_policies});
     if (!policy) return fail(policy.error());
     plan.given.policies = metadata::merge_policies(*plan.given.policies, *policy, metadata::policy_bit);
     return {};
@@ -85,8 +87,7 @@ Result<void> check_merged_queue(const PlannedQueue& plan, const metadata::QueueR
 
 Result<PlannedQueue> plan_declared(const QueuesFile& file, const DeclaredQueue& queue, const ExistingQueues& existing) {
     PlannedQueue plan{&queue, queue.given};
-    if (Result<void> added = queue.policy ? add_declared_policy(*queue.policy, existing, plan) : Result<void>();
-        !added) {
+    if (Result<void> added = queue.policy ? add_declared_policy(file, existing, plan) : Result<void>(); !added) {
         return fail(file.locate(queue, "policy", std::move(added.error())));
     }
     if (const auto found = existing.records.find(queue.request_name()); found != existing.records.end()) {
