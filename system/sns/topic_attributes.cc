@@ -7,6 +7,7 @@
 #include "system/base/telemetry/log.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/condition_values.h"
+#include "system/metadata/topics.h"
 #include "system/sqs/policy.h"
 
 namespace quern::sns {
@@ -138,7 +139,7 @@ std::optional<Fault> read_topic_attribute(std::string_view name, std::string_vie
     if (name == "ArchivePolicy")
         return text.empty() || text == "{}" ? std::nullopt : std::optional(unsupported_parameter(name, "archives"));
     if (std::optional<Fault> fault = check_setting(name, text, caller)) return fault;
-    if (!sqs::is_text(text) || text.size() > limits::filter_bytes_max) return invalid(name);
+    if (!sqs::is_text(text) || text.size() > metadata::topic_settings_bytes_max) return invalid(name);
     store_setting(name, text, change);
     return std::nullopt;
 }
