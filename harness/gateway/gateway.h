@@ -76,6 +76,7 @@ struct Observations {
     bool has_late_input = false;   // a message had its first delivery after the last fault and the last restart
     Duration running{};            // from the start of the workers to their final SIGTERM
     uint32_t producer_faults = 0;
+    Duration skipped{};  // in the whole run
     // The longest stretch of time that was skipped for each message.
     std::map<consumer::MessageName, Duration> skips{};
     // These were dead-lettered or not deleted, after a lease that was not released.

@@ -172,7 +172,9 @@ bool skip_time(RunState& run) {
     }
     const sim::SimTime before = run.simulated_now();
     run.forwarder.run_for(std::min(wanted, skip_step));
-    run.skipped = run.skipped + (run.simulated_now() - before);
+    const Duration step = run.simulated_now() - before;
+    run.skipped = run.skipped + step;
+    run.observed.skipped = run.observed.skipped + step;
     return true;
 }
 

@@ -31,8 +31,8 @@ constexpr const char* test_footer = R"(Example:
 Each run starts a fresh cluster, runs --setup, sends the input, runs --produce, starts the
 workers and injects faults. When the queues are drained and the workers are idle, it sends
 them SIGTERM, waits for them to exit, and runs --check and --state. Workers that exit earlier
-are restarted. A failure is confirmed by a run that skips no time and lets the workers run on.
-A CMD is run by sh in the current directory.
+are restarted. A failure that skipped time or the early stop may have caused is confirmed by a
+run that skips no time and lets the workers run on. A CMD is run by sh in the current directory.
 
 All programs get these variables, and none of your own AWS_* settings or credential files:
   AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_SQS  the simulated SQS endpoint; pass it to an older SDK

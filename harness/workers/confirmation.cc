@@ -44,6 +44,13 @@ bool has_failed_check(const Attempt& attempt) {
     return attempt.result.status == Status::failed && attempt.result.check != gateway::stuck_check;
 }
 
+// These failures are waited for in real time, before the workers are stopped. Skipped time cannot keep a client from
+// timing out, but it can expire a lease under a worker, which may then wait for something that takes real time.
+bool needs_no_confirmation(const Attempt& failure) {
+    if (failure.result.check == gateway::hang_check) return true;
+    return failure.observed.stopped_polling && failure.observed.skipped < negligible_skip;
+}
+
 bool has_passed(const Attempt& attempt) { return attempt.result.status == Status::passed; }
 
 // False also for a run that could not be made.
@@ -150,8 +157,7 @@ Attempt Confirmation::decide(const consumer::Scenario& scenario) {
     if (has_confirmed_failure_) return fast;
     if (!passes_without_faults_) fast = try_without_faults(scenario, std::move(fast));
     if (fast.result.status != Status::failed || !options_.confirms) return fast;
-    // These were waited for in real time, and skipped time does not cause them.
-    if (fast.result.check == gateway::hang_check || fast.observed.stopped_polling) {
+    if (needs_no_confirmation(fast)) {
         has_confirmed_failure_ = true;
         return fast;
     }
@@ -347,7 +353,7 @@ Attempt Confirmation::confirm(const consumer::Scenario& scenario, Attempt failur
     Attempt patient = repeat_patiently(scenario, failure, patience);
     if (has_passed(patient)) return explain_pass(scenario, std::move(failure), std::move(patient));
     if (patient.result.status != Status::failed) return patient;
-    if (is_unfinished && !scenario.rules.empty()) {
+    if (is_unfinished && !scenario.rules.empty() && !patient.observed.stopped_polling) {
         patient.result.details += fmt::format("If a lock of the worker lasts longer than {}, raise --settle-limit.\n",
                                               rounded_duration(wait));
     }

@@ -15,7 +15,7 @@ class Confirming : public testing::Test {
 protected:
     static Attempt outcome(bool passes, Duration skipped = Duration::zero()) {
         return {{.status = passes ? Status::passed : Status::failed, .reason = "lost", .fired = {true}},
-                {.skips = {{{"orders", 1}, skipped}}}};
+                {.skipped = skipped, .skips = {{{"orders", 1}, skipped}}}};
     }
     consumer::RunResult run(const std::string& rules = "") {
         return confirmation.run(
@@ -193,7 +193,7 @@ TEST_F(Confirming, a_long_backoff_is_not_a_dead_poll_loop) {
     EXPECT_EQ(run("on delete before: error").status, Status::passed);
 }
 
-TEST_F(Confirming, a_dead_poll_loop_is_waited_for_once) {
+TEST_F(Confirming, a_dead_poll_loop_is_waited_for_once_if_no_time_was_skipped) {
     worker = [](const auto&, const auto&) {
         Attempt made = outcome(false);
         made.observed.stopped_polling = true;
@@ -205,6 +205,24 @@ TEST_F(Confirming, a_dead_poll_loop_is_waited_for_once) {
     ASSERT_EQ(runs.size(), 2U);
     EXPECT_TRUE(runs[0].allows_backoff);
     EXPECT_FALSE(runs[1].allows_backoff);
+}
+
+TEST_F(Confirming, a_dead_poll_loop_after_skipped_time_must_recur_in_real_time) {
+    bool stops_in_real_time = false;
+    worker = [&](const auto&, const Patience& patience) {
+        const bool skips = patience.real_wait == Duration::zero();
+        Attempt made = outcome(!skips && !stops_in_real_time, Duration::seconds(skips ? 30 : 0));
+        made.result.check = gateway::stuck_check;
+        made.observed.stopped_polling = made.result.status == Status::failed;
+        return made;
+    };
+    pass_without_faults();
+    EXPECT_EQ(run("on delete before: error").status, Status::passed);
+    stops_in_real_time = true;
+    runs.clear();
+    EXPECT_EQ(run("on delete before: error").status, Status::failed);
+    ASSERT_EQ(runs.size(), 2U);
+    EXPECT_GT(runs[1].real_wait, Duration::seconds(30));
 }
 
 TEST_F(Confirming, a_state_may_change_its_order_but_not_its_lines) {

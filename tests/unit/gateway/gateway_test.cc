@@ -228,6 +228,7 @@ TEST_F(GatewayRun, a_poll_loop_that_ends_after_an_error_fails) {
     wait_ms(2000);
     EXPECT_EQ(gateway.result().status, Status::failed);
     EXPECT_NE(gateway.result().reason.find("orders/1"), std::string::npos);
+    EXPECT_EQ(gateway.observations().skipped, Duration::zero());
 }
 
 TEST_F(GatewayRun, a_message_that_is_never_deleted_fails) {
@@ -270,6 +271,7 @@ TEST_F(GatewayRun, a_dead_poll_loop_fails_although_another_worker_drains_the_que
     poll(2);
     wait_ms(5000);
     EXPECT_EQ(gateway.result().reason, "worker 1 still runs, but has not polled again after a failed call");
+    EXPECT_GT(gateway.observations().skipped, Duration::seconds(25));
 }
 
 TEST_F(GatewayRun, a_patient_run_skips_no_time_and_lets_the_workers_run_on) {
