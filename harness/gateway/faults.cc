@@ -342,9 +342,7 @@ void end_hold(RunState& run, Call& call) {
         }
     }
     // The end of a pause destroys no work, so what the others received meanwhile is still late input.
-    const bool has_late_input = run.observed.has_late_input;
-    run.note_fault();
-    run.observed.has_late_input = has_late_input;
+    run.restart_limits();
 }
 
 void notice_hang_up(RunState& run, Call& call) {

@@ -111,6 +111,10 @@ void RunState::note_effect(const Worker& worker) {
 
 void RunState::note_fault() {
     observed.has_late_input = false;
+    restart_limits();
+}
+
+void RunState::restart_limits() {
     restart_wait();
     drained_since.reset();
     last_progress = last_fault = now();

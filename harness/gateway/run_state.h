@@ -179,6 +179,8 @@ struct RunState : RunContext {
     // Call this when the worker sends a message or calls a dependency.
     void note_effect(const Worker& worker);
     // Restarts the limits after which a message counts as stuck.
+    void restart_limits();
+    // Also notes that the input so far may have lost work.
     void note_fault();
     // The first verdict stays, unless `overrides`.
     void conclude(consumer::Status status, std::string reason, bool overrides = false);
