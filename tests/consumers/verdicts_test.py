@@ -122,12 +122,16 @@ class Verdicts(Case):
         """A second thread corrupts the heap of quern-sim's allocator, but crashes it only now and then."""
         self.serve_payments()
         self.env["PAYMENTS_URL"] = self.env["PAYMENTS_URL"].replace("127.0.0.1", "localhost")
+        options = [*ORDERS, "--dependency", "PAYMENTS_URL", "--setup", "rm -rf charges; mkdir charges",
+                   "--rule", "on call PAYMENTS_URL before: error", "--", *WORKER, "charge"]
+        # LeakSanitizer cannot check a traced process, so it gets a run of its own.
+        self.sim(0, *options)
+        self.env["ASAN_OPTIONS"] = self.env.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
         # Without -f, strace follows only the main thread of quern-sim.
-        traced = subprocess.run(
-            ["strace", "-o", "calls", "-e", "trace=clone,clone3", SIM, "test", *ORDERS, "--dependency", "PAYMENTS_URL",
-             "--setup", "mkdir charges", "--rule", "on call PAYMENTS_URL before: error", "--", *WORKER, "charge"],
-            cwd=self.here, env=self.env, capture_output=True, text=True, timeout=DEADLINE)
-        self.assertIn("PASSED", traced.stdout, traced.stderr)
+        traced = subprocess.run(["strace", "-o", "calls", "-e", "trace=clone,clone3", SIM, "test", *options],
+                                cwd=self.here, env=self.env, capture_output=True, text=True, timeout=DEADLINE)
+        self.assertEqual(traced.returncode, 0, traced.stdout + traced.stderr)
+        self.assertIn("PASSED", traced.stdout)
         self.assertIn("clone", (self.here / "calls").read_text())
         self.assertNotIn("CLONE_THREAD", (self.here / "calls").read_text())
 
