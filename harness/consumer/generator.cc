@@ -31,15 +31,20 @@ constexpr FaultPattern common_patterns[] = {
     {"lease-expires", 6, "on receive after: expire"},
     {"overlapping-deliveries", 6, "on receive after: overlap"},
     {"failed-send-entry", 4, "on send before: error scope=entry"},
+    {"failed-publish-entry", 4, "on publish before: error scope=entry"},
     {"poll-error", 1, "on receive before: error attempts=all"},
 };
 constexpr FaultPattern other_patterns[] = {
     {"crash-before-send", 3, "on send before: kill"},
     {"crash-after-send", 3, "on send after: kill"},
+    {"crash-before-publish", 3, "on publish before: kill"},
+    {"crash-after-publish", 3, "on publish after: kill"},
     {"shutdown", 3, "on receive after: term"},
     {"failed-delete-entry", 2, "on delete before: error scope=entry"},
     {"send-error", 1, "on send before: error attempts=all"},
     {"lost-send-response", 1, "on send after: drop attempts=all"},
+    {"publish-error", 1, "on publish before: error attempts=all"},
+    {"lost-publish-response", 1, "on publish after: drop attempts=all"},
     {"delete-error", 1, "on delete before: error code=throttled attempts=all"},
     {"lost-delete-response", 1, "on delete after: drop attempts=all"},
     {"visibility-change-error", 1, "on change_visibility before: error attempts=all"},
@@ -54,6 +59,8 @@ constexpr FaultPattern other_patterns[] = {
     {"", 1, "on delete before: fault kill a=@leader for=2s"},
     {"", 1, "on send before: term"},
     {"", 1, "on send after: drop"},
+    {"", 1, "on publish before: term"},
+    {"", 1, "on publish after: drop"},
     {"", 1, "on change_visibility before: kill"},
     {"", 1, "on change_visibility before: expire"},
     {"", 1, "on change_visibility before: error scope=entry"},
@@ -106,12 +113,12 @@ std::vector<Rule> keyed_rules(const RunResult& run, const Rule& pattern) {
         const bool needs_no_lease = pattern.action.kind == ActionKind::kill;
         if (event.entries.empty() && needs_no_lease && keyed.emplace().second) rules.push_back(pattern);
         for (const EventEntry& entry : event.entries) {
-            const bool reorders = pattern.action.entry_only && event.kind == EventKind::send &&
-                                  &entry != &event.entries.back() && is_fifo(run, entry.message.queue);
+            const bool reorders = pattern.action.entry_only && is_sending(event.kind) &&
+                                  &entry != &event.entries.back() && entry.message.queue.ends_with(".fifo");
             if (reorders || !keyed.insert(entry.message).second) continue;
             Rule& rule = rules.emplace_back(pattern);
             rule.message = entry.message;
-            rule.delivery = event.kind == EventKind::send ? 0 : entry.delivery;
+            rule.delivery = is_sending(event.kind) ? 0 : entry.delivery;
         }
     }
     return rules;
@@ -186,8 +193,7 @@ void Generator::add_producer_faults(const RunResult& fault_free) {
             return event.by_producer && !event.entries.empty() && (event.batch || !action.entry_only);
         });
         if (send == fault_free.events.end()) return;
-        const Rule rule{
-            .event = EventKind::send, .message = send->entries.back().message, .phase = phase, .action = action};
+        const Rule rule{.event = send->kind, .message = send->entries.back().message, .phase = phase, .action = action};
         families_.push_back({name, 0, {rule}});
     };
     add("producer-failed-entry", Phase::before, {.kind = ActionKind::error, .entry_only = true});
@@ -284,7 +290,8 @@ std::vector<std::string> Generator::gaps() const {
     if (workers_ < 2) gaps.emplace_back("Not tried: overlapping deliveries, which need two workers.");
     if (!has(EventKind::remove))
         gaps.emplace_back("Not tried: faults at deletes, because no worker deleted a message.");
-    if (!has(EventKind::send)) gaps.emplace_back("Not tried: faults at sends, because no worker sent a message.");
+    if (!has(EventKind::send) && !has(EventKind::publish))
+        gaps.emplace_back("Not tried: faults at sends, because no worker sent a message.");
     if (base_.test.empty()) {
         std::ranges::move(process_gaps(), std::back_inserter(gaps));
     } else if (!has(EventKind::point)) {

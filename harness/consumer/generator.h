@@ -1,8 +1,8 @@
 // Generates scenarios from the calls that the workers made in a run without faults, so that their rules can fire.
 //
 // No generated scenario asks the impossible of a consumer. Any fault may cost a message one delivery, so a scenario has
-// no more rules than its queues have deliveries to spare. A send to a FIFO queue fails only in the last entry of its
-// batch, because the order could not be restored otherwise.
+// no more rules than its queues have deliveries to spare. A batch for a FIFO queue or topic fails only in its last
+// entry, because the order could not be restored otherwise.
 #pragma once
 
 #include <string>

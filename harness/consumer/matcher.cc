@@ -18,7 +18,7 @@ std::optional<size_t> matching_entry(const Rule& rule, const Event& event) {
     if (event.by_producer && (!fails_call || rule.message.queue.empty())) return std::nullopt;
     if (rule.action.entry_only && !event.batch) return std::nullopt;
     // If an earlier entry failed while later ones commit, no consumer could restore the order.
-    const bool only_last = rule.action.entry_only && event.kind == EventKind::send && !event.entries.empty() &&
+    const bool only_last = rule.action.entry_only && is_sending(event.kind) && !event.entries.empty() &&
                            event.entries[0].message.queue.ends_with(".fifo");
     const size_t first = only_last ? event.entries.size() - 1 : 0;
     if (rule.message.queue.empty() && rule.delivery == 0) return first;

@@ -11,12 +11,12 @@ namespace quern::harness::consumer {
 
 struct EventEntry {
     MessageName message{};
-    uint32_t delivery = 0;  // the delivery that the receive or receipt belongs to; 0 for a send
+    uint32_t delivery = 0;  // the delivery that the receive or receipt belongs to; 0 for a send or publish
 
     bool operator==(const EventEntry&) const = default;
 };
 
-// One phase of one call by a worker. Of the commands' calls, only the sends of the produce command are events.
+// One phase of one call by a worker. Of the commands' calls, only what the produce command sends or publishes counts.
 //  - receive, before: every poll, with one entry that has only the queue.
 //  - receive, after: only if it returned messages.
 //  - point: one entry, the oldest message that the caller holds or else the last that it received; none if neither.

@@ -12,6 +12,7 @@
 #include "harness/consumer/words.h"
 #include "harness/plan/parse_number.h"
 #include "harness/plan/plan_values.h"
+#include "system/base/limits.h"
 #include "system/base/quantity.h"
 #include "system/base/telemetry/log.h"
 
@@ -19,8 +20,8 @@ namespace quern::harness::consumer {
 
 namespace {
 
-constexpr std::array<std::string_view, 6> event_names = {"receive",           "delete", "send",
-                                                         "change_visibility", "point",  "call"};
+constexpr std::array<std::string_view, 7> event_names = {"receive", "delete", "send",   "change_visibility",
+                                                         "point",   "call",   "publish"};
 constexpr std::array<std::string_view, 9> action_names = {"kill",  "term",  "expire", "overlap",  "drop",
                                                           "error", "fault", "hang",   "duplicate"};
 constexpr size_t name_bytes_max = 80;
@@ -78,7 +79,9 @@ Result<void> read_condition(std::span<const std::string> words, Rule& rule) {
     }
     if (words.size() > 1) return invalid(rule_form);
     if (words.empty()) return {};
-    return parse_message_name(words[0]).map([&rule](MessageName name) { rule.message = std::move(name); });
+    return parse_message_name(words[0], rule.event == EventKind::publish).map([&rule](MessageName name) {
+        rule.message = std::move(name);
+    });
 }
 
 Result<void> read_action_argument(const std::string& word, Action& action) {
@@ -127,15 +130,24 @@ Result<void> check_can_fire(const Rule& rule) {
         return invalid("delay= applies only after a receive");
     if (rule.action.kind == ActionKind::duplicate && !follows_delivery && rule.event != EventKind::remove)
         return invalid("duplicate applies only after a receive or at a delete");
-    if (rule.event == EventKind::send && rule.delivery > 0) return invalid("a send has no delivery=");
+    if (is_sending(rule.event) && rule.delivery > 0)
+        return invalid(fmt::format("a {} has no delivery=", event_name(rule.event)));
     if (rule.event == EventKind::remove && rule.phase == Phase::after && rule.action.kind == ActionKind::overlap)
         return invalid("a deleted message is not redelivered; use 'before'");
     if (rule.event == EventKind::dependency &&
         (rule.action.entry_only || rule.action.all_attempts || rule.action.error != ErrorKind::unavailable))
         return invalid("drop and error take no arguments at a call to a dependency");
     if (rule.action.entry_only && (is_receive || rule.event == EventKind::point || rule.phase == Phase::after))
-        return invalid("scope=entry applies only before a send, delete or change_visibility");
+        return invalid("scope=entry applies only before a send, publish, delete or change_visibility");
     return {};
+}
+
+bool is_plain_name(std::string_view name, size_t bytes_max) {
+    const auto is_allowed = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+               c == '.';
+    };
+    return !name.empty() && name.size() <= bytes_max && std::ranges::all_of(name, is_allowed);
 }
 
 }  // namespace
@@ -166,23 +178,17 @@ std::string Rule::to_string() const {
     return text + ": " + action.to_string();
 }
 
-bool is_point_name(std::string_view name) {
-    const auto is_allowed = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-               c == '.';
-    };
-    return !name.empty() && name.size() <= name_bytes_max && std::ranges::all_of(name, is_allowed);
-}
+bool is_point_name(std::string_view name) { return is_plain_name(name, name_bytes_max); }
 
 bool is_variable_name(std::string_view name) { return is_point_name(name) && name.find_first_of("-.") == name.npos; }
 
-Result<MessageName> parse_message_name(std::string_view word) {
+Result<MessageName> parse_message_name(std::string_view word, bool of_topic) {
     const size_t slash = word.find('/');
     MessageName name{std::string(word.substr(0, slash))};
     const bool number_ok = slash == word.npos || (parse_number(word.substr(slash + 1), name.number) && name.number > 0);
-    // Queue names have the same characters and length as those of points.
-    if (is_point_name(name.queue) && number_ok) return name;
-    return invalid(fmt::format("'{}' is not a queue or a message such as orders/4", printable(word, 60)));
+    if (is_plain_name(name.queue, of_topic ? limits::topic_name_bytes_max : name_bytes_max) && number_ok) return name;
+    return invalid(fmt::format("'{}' is not a {} or a message such as orders/4", printable(word, 60),
+                               of_topic ? "topic" : "queue"));
 }
 
 Result<Rule> parse_rule(std::string_view line) {

@@ -4,6 +4,7 @@
 //     on delete orders/4 delivery=1 before: kill
 //     on receive orders before: error attempts=all
 //     on send invoices/1 before: error scope=entry
+//     on publish events/1 after: drop attempts=all
 //     on point charged orders/2 delivery=1: expire
 //     on call DATABASE_URL orders/2 command=COMMIT nth=1 after: drop
 //     on receive orders/1 after: fault kill a=@leader group=1 for=2s
@@ -21,9 +22,10 @@
 namespace quern::harness::consumer {
 
 // `orders/4`. Input messages have the names that their scenario gives them. Messages that programs send are numbered
-// per queue, starting after the queue's highest input number; a retried send keeps its number.
+// per queue, starting after the queue's highest input number; a retried send keeps its number. What a topic
+// delivers to a queue is numbered there when it is first received.
 struct MessageName {
-    std::string queue{};
+    std::string queue{};  // or a topic, which shares its numbers with a queue of the same name
     uint32_t number = 0;  // 0: any message of the queue, or of any queue if that is empty too
 
     std::string to_string() const;
@@ -31,7 +33,9 @@ struct MessageName {
 };
 
 // `remove` is spelled "delete" in rules, and `dependency` is "call".
-enum class EventKind : uint8_t { receive, remove, send, change_visibility, point, dependency };
+enum class EventKind : uint8_t { receive, remove, send, change_visibility, point, dependency, publish };
+
+constexpr bool is_sending(EventKind kind) { return kind == EventKind::send || kind == EventKind::publish; }
 
 // `before` holds the request. `after` lets it commit and holds the response. A point has only `before`.
 enum class Phase : uint8_t { before, after };
@@ -87,7 +91,7 @@ bool is_point_name(std::string_view name);
 bool is_variable_name(std::string_view name);
 
 // Errors are invalid_argument, and their detail is a whole message.
-Result<MessageName> parse_message_name(std::string_view word);
+Result<MessageName> parse_message_name(std::string_view word, bool of_topic = false);
 Result<Rule> parse_rule(std::string_view line);
 // Reads one rule per line, and skips blank lines and comments. An error names the line.
 Result<std::vector<Rule>> parse_rules(std::string_view text);

@@ -20,7 +20,7 @@ namespace quern::harness::consumer {
 namespace {
 
 constexpr std::string_view scenario_magic = "quern-scenario";
-constexpr uint32_t scenario_version = 2;
+constexpr uint32_t scenario_version = 3;
 constexpr int64_t work_limit_ms_max = 86'400'000;
 
 constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] = {
@@ -29,6 +29,9 @@ constexpr std::pair<std::string_view, std::string Scenario::*> text_settings[] =
 
 // A file has the oldest version that can express it, so that older programs read it if they can.
 uint32_t version_needed(const Scenario& scenario) {
+    if (std::ranges::count(scenario.rules, EventKind::publish, &Rule::event) > 0 ||
+        std::ranges::any_of(scenario.messages, &InputMessage::published))
+        return 3;
     const auto is_new = [](const Rule& rule) {
         return rule.event == EventKind::dependency || rule.action.kind > ActionKind::fault ||
                rule.action.delay > Duration::zero();
@@ -49,7 +52,7 @@ public:
         if (!words) return fail(words.error());
         const std::string& key = words->front();
         if (key == "on") return read_rule(line);
-        if (key == "message") return read_message(*words);
+        if (key == "message" || key == "publish") return read_message(*words);
         if (key != "queues" && key != "dependency" && !given_.insert(key).second)
             return invalid(key + " is given twice");
         if (key == "end" && words->size() == 1) {
@@ -86,22 +89,25 @@ private:
     }
 
     Result<void> read_message(const Words& words) {
+        const bool published = words[0] == "publish";
         if (words.size() != 3 && (words.size() != 5 || words[3] != "group"))
-            return invalid(R"(a message has the form 'message QUEUE/NUMBER "BODY" [group "GROUP"]')");
-        const Result<MessageName> name = parse_message_name(words[1]);
+            return invalid(fmt::format(R"(a message has the form '{}/NUMBER "BODY" [group "GROUP"]')",
+                                       published ? "publish TOPIC" : "message QUEUE"));
+        const Result<MessageName> name = parse_message_name(words[1], published);
         if (!name) return fail(name.error());
         if (name->number == 0) return invalid(fmt::format("the message needs a number, such as {}/1", name->queue));
         if (!names_.insert(*name).second) return invalid(name->to_string() + " is given twice");
         if (names_.size() > scenario_messages_max)
             return invalid(fmt::format("more than {} messages", scenario_messages_max));
-        scenario_.messages.push_back({*name, words[2], words.size() == 5 ? words[4] : ""});
+        scenario_.messages.push_back({*name, words[2], words.size() == 5 ? words[4] : "", published});
         return {};
     }
 
     Result<void> read_setting(const Words& words) {
-        const std::vector<std::string> keys = {
-            "name", "test",   "worker",  "setup", "produce", "check", "workers",    "work_limit", "delivery",
-            "seed", "queues", "message", "on",    "end",     "state", "dependency", "duplicates", "reproduced"};
+        const std::vector<std::string> keys = {"name",       "test",       "worker",     "setup",    "produce",
+                                               "check",      "workers",    "work_limit", "delivery", "seed",
+                                               "queues",     "message",    "on",         "end",      "state",
+                                               "dependency", "duplicates", "reproduced", "publish"};
         const std::string& key = words[0];
         if (std::ranges::count(keys, key) == 0) return invalid(unknown_word("setting", key, keys));
         if (key == "end") return invalid("end takes no value");
@@ -204,8 +210,9 @@ std::string scenario_text(const Scenario& scenario) {
         rest.remove_prefix(line.size());
     }
     for (const InputMessage& message : scenario.messages) {
-        text += fmt::format("message {} {}{}\n", message.name.to_string(), quote_word(message.body),
-                            message.group.empty() ? "" : " group " + quote_word(message.group));
+        text +=
+            fmt::format("{} {} {}{}\n", message.published ? "publish" : "message", message.name.to_string(),
+                        quote_word(message.body), message.group.empty() ? "" : " group " + quote_word(message.group));
     }
     for (const Rule& rule : scenario.rules) text += rule.to_string() + "\n";
     return text + "end\n";

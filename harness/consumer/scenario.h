@@ -18,8 +18,9 @@ constexpr size_t scenario_rules_max = 1000;
 
 struct InputMessage {
     MessageName name{};
-    std::string body{};   // any bytes
-    std::string group{};  // the message group; empty: the default
+    std::string body{};      // any bytes
+    std::string group{};     // the message group; empty: the default
+    bool published = false;  // its name is that of a topic
 
     bool operator==(const InputMessage&) const = default;
 };

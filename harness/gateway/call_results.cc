@@ -29,6 +29,7 @@ void record_received(RunState& run, Call& call, const std::vector<ResponseEntry>
         Lease* lease = run.ledger.add_received(request.queue, entry.message_id, entry.receipt);
         QUERN_ASSERT(lease != nullptr);
         const consumer::MessageName& name = lease->message->name;
+        if (!run.result.bodies.contains(name)) run.note_body(name, entry.body);
         run.end_skip(*lease->message);
         call.leases.push_back(lease);
         call.event->entries.push_back({name, lease->delivery});
@@ -84,6 +85,9 @@ void record_entries(RunState& run, const Call& call, const std::vector<ResponseE
             if (result != results.end()) run.ledger.add_sent(name, result->message_id);
             run.note_body(name, request.entries[i].body);
             record_call(run, call, "sends " + name.to_string(), name);
+        } else if (call.event->kind == consumer::EventKind::publish) {
+            run.note_body(name, request.entries[i].body);
+            record_call(run, call, "publishes " + name.to_string(), name);
         } else if (call.leases[i] != nullptr) {
             record_call(run, call, apply_to_lease(run, call, *call.leases[i], request.entries[i]), name);
         }
@@ -114,6 +118,7 @@ std::string describe_call(const Call& call) {
             return messages.empty() ? "poll of " + call.request->queue : "receive of " + messages;
         case consumer::EventKind::remove: return "delete of " + (messages.empty() ? "an unknown message" : messages);
         case consumer::EventKind::send: return "send of " + messages;
+        case consumer::EventKind::publish: return "publish of " + messages;
         case consumer::EventKind::change_visibility:
             return "visibility change of " + (messages.empty() ? "an unknown message" : messages);
         case consumer::EventKind::point: return "call of point " + call.event->point;

@@ -16,6 +16,8 @@ namespace {
 constexpr size_t invocations_max = 10'000;
 // SDKs sleep for up to 1, 2, 4, … seconds between attempts, and at most for 20.
 constexpr int64_t sdk_backoff_s_max = 20;
+// Without faults a topic needs a fraction of this to deliver.
+constexpr Duration usual_delivery_time = Duration::milliseconds(200);
 
 Call& add_call(RunState& run, ConnectionId id, Worker* worker) {
     Call& call = run.calls[id];
@@ -37,11 +39,11 @@ void describe_event(RunState& run, Call& call, Invocation& invocation) {
     event.batch = request.is_batch;
     event.worker = call.worker == nullptr ? 0 : call.worker->number;
     event.by_producer =
-        call.worker == nullptr && event.kind == consumer::EventKind::send && run.phase == RunState::Phase::produce;
+        call.worker == nullptr && consumer::is_sending(event.kind) && run.phase == RunState::Phase::produce;
     if (event.kind == consumer::EventKind::receive) {
         event.entries = {event_entry(nullptr, request.queue)};
         call.must_ask = invocation.batch_size != 0 || request.poll.has_attempt_id;
-    } else if (event.kind == consumer::EventKind::send) {
+    } else if (consumer::is_sending(event.kind)) {
         while (invocation.sent.size() < request.entries.size()) {
             invocation.sent.push_back({run.ledger.next_name(request.queue)});
         }
@@ -110,6 +112,7 @@ void note_work(RunState& run, Call& call) {
 void note_send(RunState& run, const Call& call) {
     const std::string& queue = call.request->queue;
     if (call.worker != nullptr) run.note_effect(*call.worker);
+    if (call.event->kind == consumer::EventKind::publish) return;  // see deliver_published()
     if (call.worker == nullptr && run.phase == RunState::Phase::produce) run.input_queues.insert(queue);
     if (call.worker != nullptr && run.phase == RunState::Phase::stopped && run.must_drain(queue)) {
         run.observed.sent_after_stop = true;
@@ -117,6 +120,18 @@ void note_send(RunState& run, const Call& call) {
                      fmt::format("worker {} sent to {} after the queues had been drained; raise --settle-limit",
                                  call.worker->number, queue));
     }
+}
+
+// The caller may receive at once. And only the topic's filters know whether the workers have got more to do.
+void deliver_published(RunState& run, const Call& call) {
+    run.cluster->await_deliveries(usual_delivery_time);
+    run.queues = run.cluster->queues();
+    const bool was_drained = run.phase == RunState::Phase::stopped && run.result.status == consumer::Status::passed;
+    if (call.worker == nullptr || !was_drained || run.messages_to_drain() == 0) return;
+    run.observed.sent_after_stop = true;
+    run.conclude(consumer::Status::inconclusive,
+                 fmt::format("worker {} published to {} after the queues had been drained; raise --settle-limit",
+                             call.worker->number, call.request->queue));
 }
 
 bool extends_paused_lease(const Call& call) {
@@ -184,6 +199,7 @@ void take_response(RunState& run, Call& call, http::Response response) {
         response = with_failed_entries(*call.request, response, call.failed_entries, call.entry_failure);
     }
     call.event ? record_results(run, call, response) : use_plain_urls(*call.request, response.body);
+    if (succeeded && call.event && call.event->kind == consumer::EventKind::publish) deliver_published(run, call);
     if (call.caller_gone) return void(run.calls.erase(ConnectionId{call.id}));
     if (succeeded && call.is_poll() && call.leases.empty()) {
         call.stage = Call::Stage::waiting;
@@ -209,7 +225,7 @@ void begin_call(RunState& run, ConnectionId id, Worker* worker, SqsRequest reque
     const std::string& invocation_id = call.request->invocation;
     Invocation& invocation = invocation_id.empty() ? unnamed : run.invocations[invocation_id];
     describe_event(run, call, invocation);
-    if (call.event->kind == consumer::EventKind::send) note_send(run, call);
+    if (consumer::is_sending(call.event->kind)) note_send(run, call);
     if (call.event->by_producer && invocation.fault) return fail_call(run, call, *invocation.fault);
     if (worker == nullptr) return match_and_proceed(run, call);
     worker->retries_due.erase(invocation_id);
@@ -277,7 +293,8 @@ void respond(RunState& run, Call& call, http::Response response) {
     if (call.is_poll()) {
         shift_timestamps(response.body, time_of_day(run.env.clock).ms - simulated_time_of_day(*run.cluster).ms);
     }
-    const bool retryable = response.status >= 500 || response.status == 403;  // 403 is throttling
+    const int throttled = call.request ? call.request->fault_info(sqs::FaultKind::request_throttled).status : 0;
+    const bool retryable = response.status >= 500 || response.status == throttled;
     note_outcome(run, call, response.status != 200 || !call.failed_entries.empty(), retryable);
     const ConnectionId id = call.id;
     run.calls.erase(id);

@@ -42,9 +42,10 @@ std::string moment_of(const Call& call) {
     return fmt::format("{} its {}", has_committed(call) ? "after" : "before", describe_call(call));
 }
 
-sqs::FaultKind sqs_error(const consumer::Action& action) {
-    return action.error == consumer::ErrorKind::throttled ? sqs::FaultKind::request_throttled
-                                                          : sqs::FaultKind::service_unavailable;
+sqs::FaultKind injected_error(const Call& call, const consumer::Action& action) {
+    if (action.error == consumer::ErrorKind::throttled) return sqs::FaultKind::request_throttled;
+    const bool is_sns = call.request && call.request->is_sns();
+    return is_sns ? sqs::FaultKind::internal_failure : sqs::FaultKind::service_unavailable;
 }
 
 void kill_caller(RunState& run, Call& call) {
@@ -175,7 +176,7 @@ void fail_batch_entry(RunState& run, Call& call, const consumer::Match& match) {
     if (!has_committed(call)) request.spoil(match.entry);
     call.failed_entries.push_back(request.entries[match.entry].id);
     const std::vector<consumer::MessageName> names{call.event->entries[match.entry].message};
-    call.entry_failure = sqs_error(match.action);
+    call.entry_failure = injected_error(call, match.action);
     if (call.response) {
         call.response = with_failed_entries(request, *call.response, call.failed_entries, call.entry_failure);
     }
@@ -260,9 +261,10 @@ void fail_call(RunState& run, Call& call, const consumer::Action& action) {
         record_fault(run, call, "gets an error " + moment);
         return end_relayed_call(run, call, has_committed(call) ? RelayedEnd::cut : RelayedEnd::refused);
     }
-    const sqs::Fault fault{sqs_error(action), "This error was injected by quern-sim.", ErrorCode::ok,
+    const sqs::Fault fault{injected_error(call, action), "This error was injected by quern-sim.", ErrorCode::ok,
                            has_committed(call) || attempt > 1 ? Outcome::unknown : Outcome::not_applied};
-    record_fault(run, call, fmt::format("gets {} {}", sqs::fault_info(fault.kind).code, moment));
+    const sqs::FaultInfo info = call.request ? call.request->fault_info(fault.kind) : fault.info();
+    record_fault(run, call, fmt::format("gets {} {}", info.code, moment));
     respond(run, call, call.request ? call.request->envelope.failure(fault) : http::plain(503, fault.message));
 }
 

@@ -23,9 +23,20 @@ constexpr Duration tick_interval = Duration::milliseconds(10);
 constexpr std::string_view own_key_prefix = "QUERNSIM";
 constexpr std::string_view command_key = "QUERNSIMCOMMAND";
 constexpr size_t served_keys_max = 1000;
+constexpr Duration input_delivery_time_max = Duration::seconds(10);
 
 void give_new_key(const RunState& run, Worker& worker) {
     worker.access_key = fmt::format("{}R{}W{}S{}", own_key_prefix, run.experience.runs, worker.number, ++worker.starts);
+}
+
+// The queues behind a topic are not input queues, since some may belong to consumers that are not being tested.
+Result<void> send_input_message(RunState& run, const consumer::InputMessage& message) {
+    run.note_body(message.name, message.body);
+    if (message.published) return run.cluster->publish(message.name.queue, message.body, message.group);
+    return run.cluster->send(message.name.queue, message.body, message.group).map([&](queue::MessageId id) {
+        run.ledger.add_input(message.name, id);
+        run.input_queues.insert(message.name.queue);
+    });
 }
 
 Worker& add_worker(RunState& run) {
@@ -135,7 +146,8 @@ bool Gateway::Impl::is_dead(std::string_view key, const Worker* worker) const {
 
 void Gateway::Impl::take_call(ConnectionId connection, const http::Request& request) {
     if (request.method != "POST" && request.method != "GET") {
-        return server.respond(connection, http::plain(405, "This port serves the Amazon SQS API, with POST and GET."));
+        return server.respond(connection,
+                              http::plain(405, "This port serves the Amazon SQS and SNS APIs, with POST and GET."));
     }
     sqs::Checked<SqsRequest> read = SqsRequest::read(request);
     if (!read) return server.respond(connection, sqs::Envelope(request, "").failure(read.error()));
@@ -193,6 +205,10 @@ std::string Gateway::queue_url(const std::string& queue) const {
     return fmt::format("{}/{}/{}", endpoint(), metadata::default_account, queue);
 }
 
+std::string Gateway::topic_arn(const std::string& topic) {
+    return fmt::format("arn:aws:sns:us-east-1:{}:{}", metadata::default_account, topic);
+}
+
 Result<void> Gateway::begin_run(const consumer::Scenario& scenario) {
     impl_->server.close_all();
     return impl_->begin_run(scenario);
@@ -202,15 +218,13 @@ Result<void> Gateway::send_input() {
     RunState& run = *impl_->run;
     run.phase = RunState::Phase::produce;
     for (const consumer::InputMessage& message : run.scenario.messages) {
-        Result<queue::MessageId> id = run.cluster->send(message.name.queue, message.body, message.group);
-        if (!id) {
-            return fail(id.error().code,
-                        fmt::format("cannot send {}: {}", message.name.to_string(), id.error().to_string()));
+        if (const Result<void> sent = send_input_message(run, message); !sent) {
+            return fail(sent.error().code, fmt::format("cannot {} {}: {}", message.published ? "publish" : "send",
+                                                       message.name.to_string(), sent.error().to_string()));
         }
-        run.ledger.add_input(message.name, *id);
-        run.note_body(message.name, message.body);
-        run.input_queues.insert(message.name.queue);
     }
+    if (std::ranges::any_of(run.scenario.messages, &consumer::InputMessage::published))
+        run.cluster->await_deliveries(input_delivery_time_max);
     return {};
 }
 

@@ -1,5 +1,5 @@
-// An SQS endpoint on the loopback interface, in front of a simulated cluster. It applies a scenario's rules to the calls
-// of real processes, and skips simulated time while they have nothing to do. It runs on the caller's loop.
+// An SQS and SNS endpoint on the loopback interface, in front of a simulated cluster. It applies a scenario's rules to
+// the calls of real processes, and skips simulated time while they have nothing to do. It runs on the caller's loop.
 //
 // A run of `quern-sim test`:
 //
@@ -108,8 +108,9 @@ public:
     uint16_t port() const;
     std::string endpoint() const;  // "http://127.0.0.1:PORT"
     std::string queue_url(const std::string& queue) const;
+    static std::string topic_arn(const std::string& topic);
 
-    // Discards the previous run and its connections, starts a fresh cluster and creates the scenario's queues.
+    // Discards the previous run and its connections, starts a fresh cluster and creates its queues and topics.
     Result<void> begin_run(const consumer::Scenario& scenario);
     // The rest needs a run.
     Result<void> send_input();

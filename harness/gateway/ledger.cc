@@ -30,7 +30,7 @@ Lease* Ledger::add_received(const std::string& queue, const std::string& message
     const std::optional<queue::MessageId> id = aws::to_message_id(message_id, cluster_);
     const auto receipt_bytes = queue::receipt_from_text(receipt);
     if (!id || !receipt_bytes) return nullptr;
-    // A send may have committed although its response was lost in an outage.
+    // It may come from a topic, or from a send whose response was lost in an outage.
     TrackedMessage& message = messages_.contains(*id) ? messages_.at(*id) : add(next_name(queue), *id);
     message.place = queue::message_of_receipt(*receipt_bytes);
     if (message.queue != queue) message.deliveries_at_fault = message.deliveries;

@@ -156,7 +156,7 @@ sim::SimTime skip_target(const RunState& run) {
     // A message that is waiting for a poll must not reach the end of its retention.
     const bool awaits_poll = std::ranges::any_of(
         *run.queues, [&run](const QueueState& queue) { return queue.receivable && run.must_drain(queue.name); });
-    return run.messages_left > 0 && !awaits_poll ? sim::SimTime::never() : target;
+    return run.messages_to_drain() > 0 && !awaits_poll ? sim::SimTime::never() : target;
 }
 
 bool skip_time(RunState& run) {

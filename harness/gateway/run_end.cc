@@ -170,9 +170,22 @@ void judge_heartbeats(RunState& run) {
     }
 }
 
+// With their queues empty, the workers cannot be what keeps a topic from delivering.
+void judge_topics(RunState& run) {
+    if (run.messages_to_drain() > 0) return;
+    for (const PendingDeliveries& pending : run.pending_deliveries) {
+        if (pending.obstacle.empty()) continue;
+        return run.conclude(Status::inconclusive, fmt::format("the topic {} cannot deliver to the queue {} ({})",
+                                                              pending.topic, pending.queue, pending.obstacle));
+    }
+}
+
 void judge_standstill(RunState& run) {
     judge_heartbeats(run);
-    if (run.queues && !run.is_waiting()) judge_deliveries(run);
+    if (run.queues && !run.is_waiting()) {
+        judge_deliveries(run);
+        judge_topics(run);
+    }
     if (run.queues && run.calls_in(Call::Stage::held).empty() && run.calls_in(Call::Stage::hung).empty()) {
         const bool is_quiet = !run.anybody_busy() && run.now() - run.last_activity >= run.silence_limit();
         for (const QueueState& queue : *run.queues) {
@@ -195,8 +208,9 @@ void judge_standstill(RunState& run) {
 void observe_queues(RunState& run) {
     run.queues = run.cluster->queues();
     if (!run.queues) return;
-    uint64_t left = 0;
-    for (const QueueState& queue : *run.queues) left += run.must_drain(queue.name) ? queue.messages : 0;
+    run.pending_deliveries = run.cluster->pending_deliveries().value_or(std::vector<PendingDeliveries>{});
+    uint64_t left = run.messages_to_drain();
+    for (const PendingDeliveries& pending : run.pending_deliveries) left += pending.messages;
     if (left < std::exchange(run.messages_left, left)) {
         run.last_progress = run.now();
         forget_settled_messages(run);

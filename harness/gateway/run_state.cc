@@ -30,6 +30,13 @@ bool RunState::must_drain(const std::string& queue) const {
     return input_queues.contains(queue) || experience.polled_queues.contains(queue);
 }
 
+uint64_t RunState::messages_to_drain() const {
+    uint64_t messages = 0;
+    if (!queues) return messages;
+    for (const QueueState& queue : *queues) messages += must_drain(queue.name) ? queue.messages : 0;
+    return messages;
+}
+
 std::vector<ConnectionId> RunState::calls_in(Call::Stage stage) const {
     std::vector<ConnectionId> ids;
     for (const auto& [id, call] : calls) {

@@ -156,6 +156,8 @@ struct RunState : RunContext {
     // Null if there is no such queue, or no leader.
     const QueueState* find_queue(const std::string& name) const;
     bool must_drain(const std::string& queue) const;
+    // Returns how many messages those queues had when they were last observed.
+    uint64_t messages_to_drain() const;
     // For loops that may end calls.
     std::vector<ConnectionId> calls_in(Call::Stage stage) const;
     Call* find_call(ConnectionId id, Call::Stage stage);
@@ -200,7 +202,8 @@ struct RunState : RunContext {
     Phase phase = Phase::setup;
     std::optional<std::vector<QueueState>> queues{};  // nothing while there is no leader
     std::set<std::string> input_queues{};
-    uint64_t messages_left = 0;  // in the queues that must drain
+    std::vector<PendingDeliveries> pending_deliveries{};
+    uint64_t messages_left = 0;  // those, and the messages in the queues that must drain
     uint64_t batches = 0;
     const Lease* first_lease = nullptr;
     bool delivers_singly = false;  // see worker_reports.h

@@ -10,6 +10,8 @@
 #include "sim/cluster.h"
 #include "system/base/percent_encoding.h"
 #include "system/http/date.h"
+#include "system/metadata/validate.h"
+#include "system/sns/api.h"
 #include "system/sqs/queue_url.h"
 #include "system/sqs/signature.h"
 
@@ -78,10 +80,16 @@ void append_form_fields(const sqs::Parameter& parameter, const std::string& pref
     }
 }
 
-SqsRequest::Entry read_entry(const std::string& member, const sqs::Parameter& entry) {
+SqsRequest::Entry read_entry(const std::string& member, const sqs::Parameter& entry, std::string_view body_name) {
     const auto text = [&entry](std::string_view name) { return parameter_text(entry, name).value_or(""); };
-    return {member, text("Id"), text("ReceiptHandle"), sqs::parse_integer(text("VisibilityTimeout")),
-            text("MessageBody")};
+    return {member, text("Id"), text("ReceiptHandle"), sqs::parse_integer(text("VisibilityTimeout")), text(body_name)};
+}
+
+const char* body_parameter(const SqsRequest& request) { return request.is_sns() ? "Message" : "MessageBody"; }
+
+sqs::Parameter* member_named(sqs::Parameter& parent, std::string_view name) {
+    const auto found = parent.members.find(name);
+    return found == parent.members.end() ? nullptr : &found->second;
 }
 
 }  // namespace
@@ -94,6 +102,7 @@ sqs::Checked<SqsRequest> SqsRequest::read(const http::Request& request) {
     if (!scope) return tl::unexpected(scope.error());
     result.region_ = scope->region.empty() ? "us-east-1" : scope->region;
     result.service_ = scope->service;
+    if (scope->service == "sns") result.envelope.api = &sns::api;
     sqs::Checked<sqs::Parameter> parameters =
         result.envelope.protocol == sqs::Protocol::json ? sqs::parse_json(request.body) : read_form(request);
     if (!parameters) return tl::unexpected(parameters.error());
@@ -132,6 +141,7 @@ void SqsRequest::read_action(const http::Request& request) {
     } else {
         action = parameter_text(parameters_, "Action").value_or("");
     }
+    if (is_sns()) return read_sns_action();
     const std::optional<sqs::QueueUrl> in_path = sqs::parse_queue_url(request.path);
     if (in_path) path_ = in_path->account.empty() ? "/queue/" + in_path->name : sqs::path_of(*in_path);
     const std::optional<std::string> given = parameter_text(parameters_, "QueueUrl");
@@ -142,6 +152,17 @@ void SqsRequest::read_action(const http::Request& request) {
         if (name == action) event = kind;
     }
     is_batch = event && action.ends_with("Batch");
+}
+
+void SqsRequest::read_sns_action() {
+    if (envelope.protocol != sqs::Protocol::query || (action != "Publish" && action != "PublishBatch")) return;
+    std::string arn = parameter_text(parameters_, "TopicArn").value_or("");
+    if (arn.empty()) arn = parameter_text(parameters_, "TargetArn").value_or("");
+    const std::string topic = arn.substr(arn.rfind(':') + 1);
+    if (!metadata::validate_topic_name(metadata::topic_mark + topic)) return;
+    queue = topic;
+    event = EventKind::publish;
+    is_batch = action == "PublishBatch";
 }
 
 void SqsRequest::read_poll() {
@@ -158,15 +179,20 @@ void SqsRequest::read_poll() {
     poll.has_attempt_id = parameters_.members.contains("ReceiveRequestAttemptId");
 }
 
-std::string SqsRequest::entries_name() const {
-    return envelope.protocol == sqs::Protocol::json ? "Entries" : action + "RequestEntry";
+// Returns the parameter whose members are the entries of a batch, or null.
+sqs::Parameter* SqsRequest::find_entries() {
+    if (!is_sns())
+        return member_named(parameters_,
+                            envelope.protocol == sqs::Protocol::json ? "Entries" : action + "RequestEntry");
+    sqs::Parameter* list = member_named(parameters_, "PublishBatchRequestEntries");
+    return list == nullptr ? nullptr : member_named(*list, "member");
 }
 
 void SqsRequest::read_entries() {
-    if (!is_batch) return entries.push_back(read_entry("", parameters_));
-    const auto list = parameters_.members.find(entries_name());
-    if (list == parameters_.members.end()) return;
-    for (const auto& [name, member] : list->second.members) entries.push_back(read_entry(name, member));
+    if (!is_batch) return entries.push_back(read_entry("", parameters_, body_parameter(*this)));
+    const sqs::Parameter* list = find_entries();
+    if (list == nullptr) return;
+    for (const auto& [name, member] : list->members) entries.push_back(read_entry(name, member, body_parameter(*this)));
     std::ranges::stable_sort(entries, {}, [](const Entry& entry) { return entry.member.size(); });  // "10" after "9"
 }
 
@@ -175,8 +201,13 @@ void SqsRequest::set(const std::string& parameter, int64_t value) {
 }
 
 void SqsRequest::spoil(size_t entry) {
-    auto& members = parameters_.members[entries_name()].members[entries.at(entry).member].members;
-    members[event == EventKind::send ? "MessageBody" : "ReceiptHandle"].text = "";
+    const std::string& name = entries.at(entry).member;
+    const bool sends = event && consumer::is_sending(*event);
+    find_entries()->members[name].members[sends ? body_parameter(*this) : "ReceiptHandle"].text = "";
+}
+
+sqs::FaultInfo SqsRequest::fault_info(sqs::FaultKind kind) const {
+    return is_sns() ? envelope.api->reword({kind, ""}).info() : sqs::fault_info(kind);
 }
 
 std::string SqsRequest::body() const {

@@ -1,5 +1,5 @@
-// A caller's SQS request, as far as rules and delivery need to know it. The gateway may change it, and signs it again
-// with simulated time. The caller's own signature is ignored.
+// A caller's SQS or SNS request, as far as rules and delivery need to know it. The gateway may change it, and signs it
+// again with simulated time, for the same service. The caller's own signature is ignored.
 #pragma once
 
 #include <optional>
@@ -39,11 +39,15 @@ public:
     // Returns a POST request in the caller's protocol, signed by the cluster's administrator.
     std::string signed_text(ClusterTime now) const;
 
+    bool is_sns() const { return envelope.api != nullptr; }
+    // Returns the fault with the code and status that the caller's service gives it.
+    sqs::FaultInfo fault_info(sqs::FaultKind kind) const;
+
     sqs::Envelope envelope;
     std::string action{};
     std::optional<consumer::EventKind> event{};  // nothing unless the action concerns messages
     bool is_batch = false;
-    std::string queue{};
+    std::string queue{};  // or the topic of a publish
     std::vector<Entry> entries{};
     Poll poll{};
 
@@ -57,9 +61,10 @@ private:
     explicit SqsRequest(const http::Request& request);
     void read_headers(const http::Request& request);
     void read_action(const http::Request& request);
+    void read_sns_action();
     void read_poll();
     void read_entries();
-    std::string entries_name() const;
+    sqs::Parameter* find_entries();
     std::string body() const;
 
     sqs::Parameter parameters_;

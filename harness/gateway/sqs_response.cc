@@ -63,7 +63,7 @@ std::vector<ResponseEntry> read_response(const SqsRequest& request, const http::
     std::vector<ResponseEntry> entries;
     for (const aws::Node& node : entry_nodes(request, response)) {
         entries.push_back({child_text(node, "Id"), child_text(node, "MessageId"), child_text(node, "ReceiptHandle"),
-                           is_failure(node)});
+                           is_failure(node), child_text(node, "Body")});
     }
     return entries;
 }
@@ -75,12 +75,14 @@ http::Response with_failed_entries(const SqsRequest& request, const http::Respon
         const std::string id = child_text(entry, "Id");
         if (std::ranges::count(ids, id) == 0) continue;
         entry.children.clear();
-        entry.add_text("Id", id).add_text("SenderFault", "false").add_text("Code", sqs::fault_info(kind).code);
+        entry.add_text("Id", id).add_text("SenderFault", "false").add_text("Code", request.fault_info(kind).code);
         entry.add_text("Message", "This failure was injected by quern-sim.");
     }
-    const std::string item = request.action + "ResultEntry";
-    const sqs::Collection successful{"Successful", item};
-    const sqs::Collection failed{"Failed", "BatchResultErrorEntry"};
+    const bool is_sns = request.is_sns();
+    const std::string item = is_sns ? "member" : request.action + "ResultEntry";
+    const sqs::Collection successful{.json = "Successful", .item = item, .wrapped = is_sns};
+    const sqs::Collection failed{
+        .json = "Failed", .item = is_sns ? "member" : "BatchResultErrorEntry", .wrapped = is_sns};
     sqs::Output output(request.envelope.format);
     for (const bool failures : {false, true}) {
         output.begin(failures ? failed : successful);

@@ -1,4 +1,4 @@
-// Reads and changes the simulated cluster's SQS responses, in all three formats that it writes.
+// Reads and changes the simulated cluster's SQS and SNS responses, in all three formats that it writes.
 #pragma once
 
 #include <string>
@@ -14,6 +14,7 @@ struct ResponseEntry {
     std::string message_id{};
     std::string receipt{};
     bool failed = false;
+    std::string body{};
 };
 
 // The response must have status 200.

@@ -1,4 +1,4 @@
-// `quern-sim serve`: the SQS gateway of `quern-sim test` without workers, for the fixtures of a user's own tests.
+// `quern-sim serve`: the gateway of `quern-sim test` without workers, for the fixtures of a user's own tests.
 #include <algorithm>
 #include <cstdio>
 #include <memory>
@@ -9,6 +9,7 @@
 #include "harness/gateway/gateway.h"
 #include "harness/gateway/queues/create_queues.h"
 #include "harness/main/commands.h"
+#include "harness/main/topic_options.h"
 #include "system/cli/typed_options.h"
 #include "system/os/process/signals.h"
 #include "system/os/text_file.h"
@@ -23,6 +24,7 @@ struct ServeArguments {
     uint16_t port = 9324;
     std::vector<std::string> queues;
     std::string queues_file;
+    gateway::TopicOptions topics;
     int64_t work_limit_ms = 2000;
     uint64_t seed = 1;
     bool json = false;
@@ -32,47 +34,57 @@ void print_json_line(const nlohmann::ordered_json& line) {
     std::puts(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace).c_str());
 }
 
-// Returns the text of a queue file with all queues, and adds their names to `names`.
-Result<std::string> served_queues(const ServeArguments& arguments, std::vector<std::string>& names) {
+// Returns the text of a queue file with all queues and topics.
+Result<std::string> served_queues(const ServeArguments& arguments) {
     std::string text;
+    gateway::DeclaredNames names;
     if (!arguments.queues_file.empty()) {
         Result<std::string> read = os::read_text_file(arguments.queues_file, served_file_bytes_max);
         if (!read) return read;
         text = *read + '\n';
-        Result<std::vector<std::string>> declared = gateway::declared_queues(text, arguments.queues_file);
+        Result<gateway::DeclaredNames> declared = gateway::declared_names(text, arguments.queues_file);
         if (!declared) return fail(std::move(declared.error()));
         names = std::move(*declared);
     }
     for (const std::string& name : arguments.queues) {
-        if (std::ranges::count(names, name) > 0) continue;
+        if (std::ranges::count(names.queues, name) > 0) continue;
         const std::string declaration = gateway::queue_declaration(name);
-        if (auto checked = gateway::declared_queues(declaration, "--queue"); !checked) {
+        if (auto checked = gateway::declared_names(declaration, "--queue"); !checked) {
             return fail(std::move(checked.error()));
         }
         text += declaration;
-        names.push_back(name);
+        names.queues.push_back(name);
     }
-    return text;
+    return gateway::topic_declarations(arguments.topics, names).map([&](const std::string& topics) {
+        return text + topics;
+    });
 }
 
-void announce_endpoint(const gateway::Gateway& served, const std::vector<std::string>& queues, bool json) {
+void announce_endpoint(const gateway::Gateway& served, const gateway::DeclaredNames& names, bool json) {
     if (json) {
         nlohmann::ordered_json urls = nlohmann::ordered_json::object();
-        for (const std::string& name : queues) urls[name] = served.queue_url(name);
-        print_json_line(
-            {{"endpoint", served.endpoint()}, {"port", served.port()}, {"region", "us-east-1"}, {"queues", urls}});
+        for (const std::string& name : names.queues) urls[name] = served.queue_url(name);
+        nlohmann::ordered_json arns = nlohmann::ordered_json::object();
+        for (const std::string& name : names.topics) arns[name] = gateway::Gateway::topic_arn(name);
+        print_json_line({{"endpoint", served.endpoint()},
+                         {"port", served.port()},
+                         {"region", "us-east-1"},
+                         {"queues", urls},
+                         {"topics", arns}});
     } else {
-        std::printf("A simulated cluster serves SQS at %s, with any credentials.\n", served.endpoint().c_str());
-        for (const std::string& name : queues) std::printf("  %s\n", served.queue_url(name).c_str());
+        std::printf("A simulated cluster serves SQS and SNS at %s, with any credentials.\n", served.endpoint().c_str());
+        for (const std::string& name : names.queues) std::printf("  %s\n", served.queue_url(name).c_str());
+        for (const std::string& name : names.topics) std::printf("  %s\n", gateway::Gateway::topic_arn(name).c_str());
         std::puts("Control it with POST /rules, /reset and /advance?by=15m, and GET /rules and /timeline.");
     }
     (void)std::fflush(stdout);
 }
 
 Result<void> serve_until_stopped(const ServeArguments& arguments) {
-    std::vector<std::string> names;
-    Result<std::string> queues = served_queues(arguments, names);
+    Result<std::string> queues = served_queues(arguments);
     if (!queues) return fail(std::move(queues.error()));
+    const Result<gateway::DeclaredNames> names = gateway::declared_names(*queues, "--topic");
+    if (!names) return fail(names.error());
     Result<std::unique_ptr<os::OsEnv>> process = os::OsEnv::open({});
     if (!process) return fail(std::move(process.error()));
     Env env = (*process)->env();
@@ -84,7 +96,7 @@ Result<void> serve_until_stopped(const ServeArguments& arguments) {
                                            .delivery = consumer::Delivery::concurrent,
                                            .seed = arguments.seed});
     if (!begun) return begun;
-    announce_endpoint(served, names, arguments.json);
+    announce_endpoint(served, *names, arguments.json);
     (*process)->run();
     return {};
 }
@@ -105,12 +117,16 @@ int serve_gateway(const ServeArguments& arguments) {
 
 void add_serve_command(CLI::App& app, Command& chosen) {
     auto arguments = std::make_shared<ServeArguments>();
-    CLI::App* command = app.add_subcommand("serve", "Serve SQS from a simulated cluster, with faults and virtual time");
+    CLI::App* command =
+        app.add_subcommand("serve", "Serve SQS and SNS from a simulated cluster, with faults and virtual time");
     command->footer("Example: quern-sim serve --port 0 --json --queue orders");
     command->add_option("--port", arguments->port, "port on 127.0.0.1; 0 picks a free one")->capture_default_str();
     command->add_option("--queue", arguments->queues, "create this queue; may be repeated")->type_name("NAME");
-    command->add_option("--queues", arguments->queues_file, "create the queues of a file for `quern queue apply`")
+    command
+        ->add_option("--queues", arguments->queues_file,
+                     "create the queues and topics of a file for `quern queue apply`")
         ->type_name("FILE");
+    add_topic_options(*command, arguments->topics);
     CLI::Option* work_limit = command->add_option(
         "--work-limit", arguments->work_limit_ms,
         "how long a silent consumer that holds a message keeps time from being skipped (default 2s)");

@@ -14,6 +14,7 @@
 #include "harness/main/commands.h"
 #include "harness/main/lambda_options.h"
 #include "harness/main/program_beside.h"
+#include "harness/main/topic_options.h"
 #include "harness/workers/progress_printer.h"
 #include "harness/workers/scenario_runner.h"
 #include "harness/workers/test_input.h"
@@ -35,10 +36,13 @@ are restarted. A failure that skipped time or the early stop may have caused is 
 run that skips no time and lets the workers run on. A CMD is run by sh in the current directory.
 
 All programs get these variables, and none of your own AWS_* settings or credential files:
-  AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_SQS  the simulated SQS endpoint; pass it to an older SDK
+  AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_SQS  the simulated endpoint; pass it to an older SDK
+  AWS_ENDPOINT_URL_SNS                    the same
   AWS_ACCESS_KEY_ID, AWS_REGION, ...      dummy credentials, us-east-1, AWS_MAX_ATTEMPTS=2
   QUEUE_URL, QUERN_SIM_QUEUE_URL          the first queue that is not a dead-letter queue
   QUERN_SIM_QUEUE_URL_NAME                each queue, such as QUERN_SIM_QUEUE_URL_ORDERS_FIFO
+  TOPIC_ARN, QUERN_SIM_TOPIC_ARN          the first topic, if there is one
+  QUERN_SIM_TOPIC_ARN_NAME                each topic
   QUERN_SIM_DIR                           an empty directory, removed after the run
   QUERN_SIM_INPUT                         a file with the bodies sent in this run; check against
                                           it, because shrinking removes messages
@@ -76,8 +80,8 @@ Result<consumer::Scenario> new_test_scenario(const TestArguments& a) {
     scenario.workers = 2;
     if (a.worker.empty() && a.loose_worker.empty() && !a.lambda.enabled && !a.lambda.handler)
         return wrong_test_usage("give the worker's command after --, such as: -- python3 worker.py");
-    if (a.input.sends.empty() && !a.produce && !a.setup)
-        return wrong_test_usage("the workers need messages: give --send FILE or --produce CMD");
+    if (a.input.sends.empty() && a.input.publishes.empty() && !a.produce && !a.setup)
+        return wrong_test_usage("the workers need messages: give --send FILE, --publish FILE or --produce CMD");
     if (Result<void> added = workers::add_input(a.input, scenario); !added) return fail(added.error());
     return scenario;
 }
@@ -233,8 +237,8 @@ std::vector<CLI::Option*> add_test_input_options(CLI::App& command, workers::Tes
     CLI::Option* queue =
         command.add_option("--queue", input.queues, "create this queue; NAME.fifo is a FIFO queue; may be repeated");
     queue->allow_extra_args(false)->option_text("NAME");
-    CLI::Option* file =
-        command.add_option("--queues", input.queues_file, "create the queues of a file for `quern queue apply`");
+    CLI::Option* file = command.add_option("--queues", input.queues_file,
+                                           "create the queues and topics of a file for `quern queue apply`");
     file->option_text("FILE");
     const auto set_visibility = [&input](const std::string& digits) { input.visibility_ms = std::stoll(digits); };
     cli::rewrite_option(command.add_option_function<std::string>("--visibility", set_visibility,
@@ -251,11 +255,15 @@ std::vector<CLI::Option*> add_test_input_options(CLI::App& command, workers::Tes
         ->check(CLI::Range(1, 1000))
         ->needs(dead)
         ->option_text("N");
+    CLI::Option* topic = add_topic_options(command, input.topics);
     CLI::Option* send = command.add_option("--send", input.sends,
                                            "send each line as a message, by default to the first queue; for a FIFO "
                                            "queue a line may be GROUP<tab>BODY; may be repeated");
     send->allow_extra_args(false)->option_text("[QUEUE=]FILE");
-    return {queue, file, send};
+    CLI::Option* publish =
+        command.add_option("--publish", input.publishes, "like --send, but to a topic, by default the first");
+    publish->allow_extra_args(false)->option_text("[TOPIC=]FILE");
+    return {queue, file, topic, send, publish};
 }
 
 void add_test_program_options(CLI::App& command, TestArguments& a) {

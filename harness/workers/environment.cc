@@ -17,6 +17,7 @@ Environment::Environment(const std::string& endpoint) {
     }
     set("AWS_ENDPOINT_URL", endpoint);
     set("AWS_ENDPOINT_URL_SQS", endpoint);
+    set("AWS_ENDPOINT_URL_SNS", endpoint);
     set("AWS_SECRET_ACCESS_KEY", "quern-sim");
     set("AWS_REGION", "us-east-1");
     set("AWS_DEFAULT_REGION", "us-east-1");
@@ -42,11 +43,16 @@ void Environment::bypass_proxies() {
     set("NO_PROXY", with_loopback(upper.empty() ? lower : upper));
 }
 
-void Environment::add_queue(const std::string& name, const std::string& url) {
-    if (variables_.emplace("QUERN_SIM_QUEUE_URL", url).second) set("QUEUE_URL", url);
-    std::string variable = "QUERN_SIM_QUEUE_URL_";
+void Environment::add_queue(const std::string& name, const std::string& url) { add_named("QUEUE_URL", name, url); }
+
+void Environment::add_topic(const std::string& name, const std::string& arn) { add_named("TOPIC_ARN", name, arn); }
+
+void Environment::add_named(const std::string& kind, const std::string& name, const std::string& value) {
+    std::string variable = "QUERN_SIM_" + kind;
+    if (variables_.emplace(variable, value).second) set(kind, value);
+    variable += '_';
     for (const unsigned char c : name) variable += std::isalnum(c) != 0 ? static_cast<char>(std::toupper(c)) : '_';
-    variables_.emplace(variable, url);
+    variables_.emplace(variable, value);
 }
 
 std::vector<std::string> Environment::entries(const gateway::Identity& identity, uint32_t worker) const {

@@ -18,12 +18,15 @@ public:
     void set(const std::string& name, const std::string& value) { variables_[name] = value; }
     // The first queue that is added is also the default queue.
     void add_queue(const std::string& name, const std::string& url);
+    // Likewise.
+    void add_topic(const std::string& name, const std::string& arn);
 
     // Returns NAME=VALUE entries. `worker` is 0 for the setup, produce and check commands.
     std::vector<std::string> entries(const gateway::Identity& identity, uint32_t worker) const;
 
 private:
     void bypass_proxies();
+    void add_named(const std::string& kind, const std::string& name, const std::string& value);
 
     std::map<std::string, std::string> variables_;
 };

@@ -119,9 +119,13 @@ private:
     bool prepare() {
         if (runner_.signal_ != 0) return end(Status::interrupted, "interrupted");
         const Result<std::vector<std::string>> queues = queue_names(scenario_.queues, "queues");
-        if (!require(queues) || !require(directory_.create(scenario_)) || !require(gateway_.begin_run(scenario_)))
+        const Result<gateway::DeclaredNames> declared = gateway::declared_names(scenario_.queues, "queues");
+        if (!require(queues) || !require(declared) || !require(directory_.create(scenario_)) ||
+            !require(gateway_.begin_run(scenario_)))
             return false;
         for (const std::string& queue : *queues) environment_.add_queue(queue, gateway_.queue_url(queue));
+        for (const std::string& topic : declared->topics)
+            environment_.add_topic(topic, gateway::Gateway::topic_arn(topic));
         environment_.set("QUERN_SIM_DIR", directory_.scratch());
         environment_.set("QUERN_SIM_INPUT", directory_.input_file());
         auto found = find_dependencies(scenario_.dependencies, runner_.limits_.allows_remote);

@@ -8,7 +8,6 @@
 #include <set>
 #include <sstream>
 
-#include "harness/gateway/queues/create_queues.h"
 #include "system/base/duration_text.h"
 #include "system/base/limits.h"
 #include "system/base/quantity.h"
@@ -28,6 +27,13 @@ using Names = std::vector<std::string>;
 // Leaves room in the scenario file for escapes.
 constexpr size_t input_bytes_max = consumer::scenario_bytes_max / 8;
 constexpr size_t input_group_bytes_max = 128;
+
+// --send or --publish.
+struct InputOption {
+    const char* name;
+    const char* target;
+    bool publishes;
+};
 
 Failure wrong_input(std::string text) { return fail(ErrorCode::invalid_argument, std::move(text)); }
 
@@ -99,7 +105,8 @@ std::string prepare_message(consumer::InputMessage& message) {
     return wire::is_text(message.body) ? "" : "SQS messages must be UTF-8 text without control characters";
 }
 
-Result<void> add_messages(const std::string& queue, const std::string& path, consumer::Scenario& scenario) {
+Result<void> add_messages(const InputOption& option, const std::string& queue, const std::string& path,
+                          consumer::Scenario& scenario) {
     const Result<std::string> text = input_text(path);
     if (!text) return fail(text.error());
     std::vector<consumer::InputMessage>& messages = scenario.messages;
@@ -111,7 +118,7 @@ Result<void> add_messages(const std::string& queue, const std::string& path, con
     for (std::string line; std::getline(lines, line);) {
         ++line_number;
         if (trim_blanks(line).empty()) continue;
-        consumer::InputMessage message{.name = {queue, ++number}, .body = line};
+        consumer::InputMessage message{.name = {queue, ++number}, .body = line, .published = option.publishes};
         if (const std::string wrong = prepare_message(message); !wrong.empty())
             return wrong_input(fmt::format("{}:{}: {}", path, line_number, wrong));
         if (messages.size() == consumer::scenario_messages_max) {
@@ -124,16 +131,19 @@ Result<void> add_messages(const std::string& queue, const std::string& path, con
     return {};
 }
 
-Result<void> add_send(const std::string& argument, const Names& queues, consumer::Scenario& scenario) {
-    if (queues.empty()) return wrong_input("--send needs a queue: give --queue NAME or --queues FILE");
+Result<void> add_file(const InputOption& option, const std::string& argument, const Names& targets,
+                      consumer::Scenario& scenario) {
+    if (targets.empty())
+        return wrong_input(
+            fmt::format("{0} needs a {1}: give --{1} NAME or --queues FILE", option.name, option.target));
     const size_t equals = argument.find('=');
     std::error_code ignored;
     if (equals == std::string::npos || argument.find('/') < equals || std::filesystem::exists(argument, ignored))
-        return add_messages(queues.front(), argument, scenario);
-    const std::string queue = argument.substr(0, equals);
-    if (has_name(queues, queue)) return add_messages(queue, argument.substr(equals + 1), scenario);
-    return wrong_input(
-        fmt::format("--send: there is no queue '{}'; the queues are {}", printable(queue), fmt::join(queues, ", ")));
+        return add_messages(option, targets.front(), argument, scenario);
+    const std::string target = argument.substr(0, equals);
+    if (has_name(targets, target)) return add_messages(option, target, argument.substr(equals + 1), scenario);
+    return wrong_input(fmt::format("{0}: there is no {1} '{2}'; the {1}s are {3}", option.name, option.target,
+                                   printable(target), fmt::join(targets, ", ")));
 }
 
 }  // namespace
@@ -155,11 +165,22 @@ Result<Names> queue_names(const std::string& text, const std::string& file) {
 Result<void> add_input(const TestInput& input, consumer::Scenario& scenario) {
     Result<std::string> text = all_declarations(input);
     if (!text) return fail(text.error());
-    scenario.queues = std::move(*text);
+    const Result<gateway::DeclaredNames> others = gateway::declared_names(*text, "--queue");
+    if (!others) return fail(others.error());
+    const Result<std::string> topics = gateway::topic_declarations(input.topics, *others);
+    if (!topics) return fail(topics.error());
+    scenario.queues = *topics + *text;
+    const Result<gateway::DeclaredNames> declared = gateway::declared_names(scenario.queues, "--topic");
+    if (!declared) return fail(declared.error());
     const Result<Names> queues = queue_names(scenario.queues, "--queue");
     if (!queues) return fail(queues.error());
     for (const std::string& argument : input.sends) {
-        if (Result<void> added = add_send(argument, *queues, scenario); !added) return added;
+        if (Result<void> added = add_file({"--send", "queue", false}, argument, *queues, scenario); !added)
+            return added;
+    }
+    for (const std::string& argument : input.publishes) {
+        Result<void> added = add_file({"--publish", "topic", true}, argument, declared->topics, scenario);
+        if (!added) return added;
     }
     size_t bytes = scenario.queues.size();
     for (const consumer::InputMessage& message : scenario.messages) bytes += message.body.size();

@@ -1,4 +1,4 @@
-// Turns the options of `quern-sim test` that name queues and messages into those of a scenario.
+// Turns the options of `quern-sim test` that name queues, topics and messages into those of a scenario.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "harness/consumer/scenario.h"
+#include "harness/gateway/queues/create_queues.h"
 
 namespace quern::harness::workers {
 
@@ -17,7 +18,10 @@ struct TestInput {
     std::string dead_letter_queue;
     uint32_t receives_max = 5;
 
-    std::vector<std::string> sends;  // [QUEUE=]FILE
+    gateway::TopicOptions topics;
+
+    std::vector<std::string> sends;      // [QUEUE=]FILE
+    std::vector<std::string> publishes;  // [TOPIC=]FILE
 };
 
 // Sets the scenario's queues and messages. An error's detail is a whole message.

@@ -88,7 +88,10 @@ class Usage(Case):
                               "bad.toml": b'[[queues]]\nname = "a"\nvisibility = "soon"\n'}.items():
             (self.here / name).write_bytes(content)
         for message, options in {
-            "give --send FILE or --produce CMD": "--queue orders",
+            "give --send FILE, --publish FILE or --produce CMD": "--queue orders",
+            "--publish needs a topic": "--queue orders --publish orders.txt",
+            "--topic 'events': there is no queue 'typo'": "--queue orders --topic events=typo --publish orders.txt",
+            "needs a topic whose name ends with .fifo": "--queue a.fifo --topic events=a.fifo --publish orders.txt",
             "--send needs a queue": "--send orders.txt",
             "cannot read missing.txt": "--queue orders --send missing.txt",
             "empty.txt has no lines": "--queue orders --send empty.txt",

@@ -38,7 +38,8 @@ class Serve(unittest.TestCase):
             queues.flush()
             cls.server = subprocess.Popen(
                 [SIM, "serve", "--port", "0", "--json", "--work-limit", "100ms", "--queues", queues.name,
-                 "--queue", "orders", "--queue", "prices.fifo"], stdout=subprocess.PIPE)
+                 "--queue", "orders", "--queue", "prices.fifo", "--topic", "events=orders", "--raw-delivery"],
+                stdout=subprocess.PIPE)
             cls.addClassCleanup(cls.stop)
             cls.started = json.loads(cls.server.stdout.readline())
         cls.urls = cls.started["queues"]
@@ -52,9 +53,9 @@ class Serve(unittest.TestCase):
         assert cls.server.returncode == 0, cls.server.returncode
 
     @classmethod
-    def client(cls, key, attempts):
+    def client(cls, key, attempts, service="sqs", region="eu-west-1"):
         config = botocore.config.Config(retries={"total_max_attempts": attempts, "mode": "standard"}, proxies={})
-        return boto3.client("sqs", endpoint_url=cls.started["endpoint"], region_name="eu-west-1", config=config,
+        return boto3.client(service, endpoint_url=cls.started["endpoint"], region_name=region, config=config,
                             aws_access_key_id=key, aws_secret_access_key="any")
 
     def setUp(self):
@@ -88,6 +89,32 @@ class Serve(unittest.TestCase):
 
     def fired(self):
         return [rule["fired"] for rule in json.loads(self.control("/rules", None))]
+
+    def test_a_client_creates_its_own_topic_and_receives_at_once(self) -> None:
+        sns = self.client("one", 1, "sns")
+        topic = sns.create_topic(Name="own")["TopicArn"]
+        queue = self.sqs.get_queue_attributes(QueueUrl=self.orders, AttributeNames=["QueueArn"])["Attributes"]
+        sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=queue["QueueArn"])
+        published = sns.publish(TopicArn=topic, Message="<ü>")
+        envelope, = map(json.loads, self.bodies())
+        self.assertEqual((envelope["MessageId"], envelope["Message"]), (published["MessageId"], "<ü>"))
+
+    def test_publishes_fail_as_in_sns(self) -> None:
+        sns, topic = self.client("one", 1, "sns", "us-east-1"), self.started["topics"]["events"]
+        self.control("/rules", "on publish events/1 before: error\non publish events/2 before: error code=throttled\n"
+                               "on publish events/3 after: drop\non publish events/5 before: error scope=entry")
+        for body, expected in ("1", (500, "InternalError")), ("2", (429, "Throttled")):
+            with self.assertRaises(botocore.exceptions.ClientError) as raised:
+                sns.publish(TopicArn=topic, Message=body)
+            error = raised.exception.response
+            self.assertEqual((error["ResponseMetadata"]["HTTPStatusCode"], error["Error"]["Code"]), expected)
+        with self.assertRaises(botocore.exceptions.ConnectionClosedError):
+            sns.publish(TopicArn=topic, Message="3")
+        batch = sns.publish_batch(TopicArn=topic, PublishBatchRequestEntries=[{"Id": n, "Message": n} for n in "456"])
+        self.assertEqual([entry["Id"] for entry in batch["Successful"]], ["4", "6"])
+        self.assertEqual([(entry["Id"], entry["Code"], entry["SenderFault"]) for entry in batch["Failed"]],
+                         [("5", "InternalError", False)])
+        self.assertEqual(self.bodies(), ["3", "4", "6"])
 
     def test_queue_actions_pass_through(self):
         url = self.sqs.create_queue(QueueName="made", Attributes={"VisibilityTimeout": "7"})["QueueUrl"]

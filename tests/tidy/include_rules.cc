@@ -276,7 +276,7 @@ const std::vector<Room>& consumer_test_rooms() {
          {}},
         {"harness/gateway",
          {"system/base", "system/io", "system/http", "system/sqs", "sim", "harness/consumer", "harness/workload/sqs"},
-         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES},
+         {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/sns/api.h"},
          {}},
         {"harness/workers",
          {"system/base", "system/io", "system/os", "harness/consumer", "harness/gateway"},

@@ -178,12 +178,27 @@ Result<queue::MessageId> SimulatedCluster::send(const std::string& queue, const 
     return result->value_or(fail(ErrorCode::timed_out, "the simulated cluster did not respond"));
 }
 
+Result<void> SimulatedCluster::publish(const std::string& topic, const std::string& body, const std::string& group) {
+    return send(metadata::topic_mark + topic, body, group).map([](queue::MessageId) {});
+}
+
+void SimulatedCluster::await_deliveries(Duration within) {
+    const auto is_blocked = [](const PendingDeliveries& pending) { return !pending.obstacle.empty(); };
+    run_until(
+        [this, is_blocked] {
+            const auto pending = pending_deliveries();
+            return pending && std::ranges::all_of(*pending, is_blocked);
+        },
+        within);
+}
+
 std::optional<std::vector<QueueState>> SimulatedCluster::queues() {
     const queue::GroupState* state = parts_->queue_state();
     if (state == nullptr) return std::nullopt;
     std::vector<QueueState> all;
     for (const metadata::QueueRecord* record :
          parts_->newest_catalogue()->list_queues(metadata::default_account, "", "", SIZE_MAX)) {
+        if (record->is_topic()) continue;
         QueueState& queue = all.emplace_back(
             QueueState{record->name.name, record->id, record->attributes, record->policies->dead_letter_queue});
         if (!state->has_queue(record->id)) continue;
@@ -191,6 +206,25 @@ std::optional<std::vector<QueueState>> SimulatedCluster::queues() {
         queue.messages = counters.live();
         queue.in_flight = counters.leased;
         queue.receivable = state->has_ready(record->id);
+    }
+    return all;
+}
+
+std::optional<std::vector<PendingDeliveries>> SimulatedCluster::pending_deliveries() {
+    const queue::GroupState* state = parts_->queue_state();
+    if (state == nullptr) return std::nullopt;
+    std::vector<PendingDeliveries> all;
+    for (const metadata::QueueRecord* topic :
+         parts_->newest_catalogue()->list_queues(metadata::default_account, {metadata::topic_mark}, "", SIZE_MAX)) {
+        if (!state->has_queue(topic->id)) continue;
+        for (const queue::BacklogStatus& backlog : state->transfers(topic->id).backlogs) {
+            const metadata::Subscription* subscription = topic->find_subscription(backlog.subscription);
+            PendingDeliveries& pending = all.emplace_back(
+                PendingDeliveries{std::string(metadata::without_topic_mark(topic->name.name)),
+                                  subscription == nullptr ? "" : subscription->queue.name, backlog.messages});
+            if (backlog.obstacle != ErrorCode::ok) pending.obstacle = error_name(backlog.obstacle);
+            if ((topic->attributes.paused & receives_paused) != 0) pending.obstacle = "paused";
+        }
     }
     return all;
 }

@@ -26,6 +26,14 @@ struct QueueState {
     bool receivable = false;  // a receive now would return a message or dead-letter one
 };
 
+// The messages that a topic has yet to deliver to one queue.
+struct PendingDeliveries {
+    std::string topic{};
+    std::string queue{};
+    uint64_t messages = 0;
+    std::string obstacle{};  // why they do not move, such as "queue_full"; empty if they do
+};
+
 class SimulatedCluster {
 public:
     // Returns a cluster that is ready for requests.
@@ -52,13 +60,18 @@ public:
     Result<wire::Response> call(wire::Request request);
     // Messages of a FIFO queue get a unique deduplication ID, and a common group if `group` is empty.
     Result<queue::MessageId> send(const std::string& queue, const std::string& body, const std::string& group = {});
+    // Likewise, to a topic.
+    Result<void> publish(const std::string& topic, const std::string& body, const std::string& group = {});
+    // Runs the world until the topics have delivered all that meets no obstacle, but not for longer than `within`.
+    void await_deliveries(Duration within);
 
-    // These two read the leader's memory and take no simulated time. They return nothing while there is no leader.
+    // These three read the leader's memory and take no simulated time. They return nothing while there is no leader.
     std::optional<std::vector<QueueState>> queues();
+    std::optional<std::vector<PendingDeliveries>> pending_deliveries();
     std::optional<bool> contains(queue::MessageId message);
 
     // Starts the fault at the next event, and ends it after `fault.lasts`. Roles such as @leader refer to group 1, which
-    // has all queues, unless the fault names another. `clients` are the machines of @clients besides client_env()'s.
+    // has all queues and topics, unless the fault names another. `clients` are the machines of @clients besides client_env()'s.
     // Returns false after heal(), and for faults that damage data or move clocks: those test Quern, not a consumer.
     bool inject(sim::Fault fault, const std::vector<std::string>& clients = {});
     // Ends all faults at once. The nodes then need simulated time to recover.

@@ -167,6 +167,29 @@ TEST_F(Explore, only_the_last_entry_of_a_fifo_send_fails) {
     EXPECT_EQ(first.rules.at(0).to_string(), "on send a.fifo/2 before: error scope=entry");
 }
 
+TEST_F(Explore, a_publish_gets_the_faults_of_a_send) {
+    const auto fixed_rules = [this](EventKind kind) {
+        RunResult fault_free;
+        for (const bool by_producer : {false, true}) {
+            for (const Phase phase : {Phase::before, Phase::after}) {
+                fault_free.events.push_back({.kind = kind,
+                                             .phase = phase,
+                                             .entries = {{{"a.fifo", 1}}, {{"a.fifo", 2}}},
+                                             .batch = true,
+                                             .by_producer = by_producer});
+            }
+        }
+        std::vector<std::string> rules;
+        for (Scenario& scenario : Generator(base, fault_free).fixed()) {
+            EXPECT_EQ(std::exchange(scenario.rules.at(0).event, EventKind::send), kind);
+            rules.push_back(scenario.rules.at(0).to_string());
+        }
+        return rules;
+    };
+    EXPECT_EQ(fixed_rules(EventKind::publish).size(), 7U);
+    EXPECT_EQ(fixed_rules(EventKind::publish), fixed_rules(EventKind::send));
+}
+
 TEST_F(Explore, a_delete_from_the_dead_letter_queue_leaves_deliveries_to_spare) {
     const RunResult fault_free{.events = {{EventKind::remove, Phase::before, "", {{{"orders", 1}, 1}}},
                                           {EventKind::remove, Phase::before, "", {{{"orders", 2}, 3}}}},

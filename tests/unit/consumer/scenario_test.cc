@@ -102,6 +102,18 @@ TEST(ScenarioFile, only_new_settings_need_version_2) {
     QUERN_EXPECT_CONTAINS(error_of("quern-scenario 2\nreproduced 6/5\nend"), "a rate such as 3/5");
 }
 
+TEST(ScenarioFile, publishes_need_version_3) {
+    const std::string topic(256, 't');
+    for (const Scenario& scenario : {Scenario{.messages = {{{topic, 1}, "body", "group", true}}},
+                                     Scenario{.rules = {rule_from("on publish " + topic + "/2 after: kill")}}}) {
+        const std::string text = scenario_text(scenario);
+        EXPECT_TRUE(text.starts_with("quern-scenario 3\n"));
+        EXPECT_TRUE(parse_scenario(text, "a.plan").value() == scenario);
+    }
+    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 3\npublish t" + topic + "/1 a\nend"), "is not a topic");
+    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 3\non publish delivery=1 after: kill\nend"), "has no delivery=");
+}
+
 RC_GTEST_PROP(ScenarioFile, keeps_any_bytes_of_a_body, (const std::vector<uint8_t>& bytes)) {
     const Scenario scenario{.messages = {{{"orders", 1}, {bytes.begin(), bytes.end()}}}};
     RC_ASSERT(parse_scenario(scenario_text(scenario), "a.plan").value().messages[0].body == scenario.messages[0].body);
@@ -114,7 +126,7 @@ TEST(ScenarioFile, every_truncation_is_rejected) {
 
 TEST(ScenarioFile, damage_is_reported_with_its_line) {
     const std::string head = "quern-scenario 1\n";
-    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 3\nnew things\n"), "a.plan:1: the file has format version 3");
+    QUERN_EXPECT_CONTAINS(error_of("quern-scenario 4\nnew things\n"), "a.plan:1: the file has format version 4");
     QUERN_EXPECT_CONTAINS(error_of("seed 7\nclients 3\n"), "a.plan:1: not a scenario file");
     QUERN_EXPECT_CONTAINS(error_of(head + "\nworkers 65\nend"), "a.plan:3: workers '65' must be");
     QUERN_EXPECT_CONTAINS(error_of(head + "seed 1\nseed 2\nend"), "a.plan:3: seed is given twice");

@@ -74,6 +74,12 @@ protected:
         return call(worker, "ChangeMessageVisibility",
                     fmt::format(R"("ReceiptHandle":"{}","VisibilityTimeout":{})", received.receipts.at(0), seconds));
     }
+    Exchange& publish(uint32_t worker, const std::string& topic, const std::string& headers = "") {
+        return request(fmt::format("POST / HTTP/1.1\r\n{}Authorization: AWS4-HMAC-SHA256 "
+                                   "Credential={}/20270101/us-east-1/sns/aws4_request\r\n",
+                                   headers, gateway.worker_identity(worker).access_key),
+                       "Action=Publish&Version=2010-03-31&Message=news&TopicArn=" + Gateway::topic_arn(topic));
+    }
     Exchange& point(uint32_t worker, const std::string& name) {
         const std::string key = gateway.worker_identity(worker).access_key;
         return request(fmt::format("GET /worker/{}/point/{} HTTP/1.1\r\n", key, name), "");
