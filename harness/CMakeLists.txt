@@ -4,7 +4,7 @@ quern_library(checks harness/history harness/checkers harness/model harness/host
               DEPS client storage simworld)
 quern_library(workload harness/plan harness/workload DEPS checks http LIBS llhttp EXPAT::EXPAT)
 quern_library(run harness/audit harness/testbed harness/gateway/cluster harness/settle harness/scenarios harness/drills
-              harness/backups harness/run DEPS workload sim salvage)
+              harness/backups harness/topics harness/run DEPS workload sim salvage)
 quern_library(process harness/process DEPS base)
 quern_library(campaign harness/campaign harness/shrink harness/explain harness/consumer DEPS run os process TOOL)
 quern_embed(quern_campaign quern::harness harness/explain/page.css harness/explain/report.css harness/explain/view.css

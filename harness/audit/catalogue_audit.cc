@@ -35,9 +35,11 @@ std::string outdated_record(const metadata::MetadataCache& cache, const metadata
             if (cached != nullptr && cached->version < user->version) return "the user " + user->name;
         }
     }
-    for (const metadata::QueueRecord* queue : catalogue.list_queues(metadata::default_account, "", "", records_max)) {
-        const metadata::QueueRecord* cached = cache.last_known_queue(queue->name);
-        if (cached != nullptr && cached->version < queue->version) return "the queue " + queue->name.name;
+    for (const std::string& prefix : {std::string(), std::string(1, metadata::topic_mark)}) {
+        for (const auto* queue : catalogue.list_queues(metadata::default_account, prefix, "", records_max)) {
+            const metadata::QueueRecord* cached = cache.last_known_queue(queue->name);
+            if (cached != nullptr && cached->version < queue->version) return "the queue " + queue->name.name;
+        }
     }
     return {};
 }

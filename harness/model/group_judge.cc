@@ -222,8 +222,8 @@ void GroupJudge::command(const queue::Command& command, const queue::Reply& repl
                                  command.record_version.value, queue.version.value));
     }
     touched_.insert(command.queue);
-    if (const auto* c = std::get_if<queue::Send>(&command.operation)) {
-        send(command.queue, queue, *c, std::get<queue::SendReply>(reply.result));
+    if (std::holds_alternative<queue::Send>(command.operation)) {
+        send(command, queue, std::get<queue::SendReply>(reply.result));
     } else if (const auto* r = std::get_if<queue::Receive>(&command.operation)) {
         receive(command.queue, queue, *r, std::get<queue::ReceiveReply>(reply.result));
     } else if (const auto* d = std::get_if<queue::Delete>(&command.operation)) {

@@ -12,6 +12,7 @@
 #include "harness/history/verdict.h"
 #include "harness/model/effects.h"
 #include "harness/model/reference_queue.h"
+#include "harness/model/topic_journal.h"
 #include "system/queue/label.h"
 
 namespace quern::harness {
@@ -80,7 +81,7 @@ private:
     void refused(const queue::Command& command, const Error& error);
     void ensure(const queue::Command& command, const queue::EnsureQueue& operation);
     void drop(const queue::Command& command);
-    void send(QueueId id, ReferenceQueue& queue, const queue::Send& send, const queue::SendReply& reply);
+    void send(const queue::Command& command, ReferenceQueue& queue, const queue::SendReply& reply);
     void receive(QueueId id, ReferenceQueue& queue, const queue::Receive& receive, const queue::ReceiveReply& reply);
     void remove(QueueId id, ReferenceQueue& queue, const queue::Delete& deletion, const queue::DeleteReply& reply);
     void change(QueueId id, ReferenceQueue& queue, const queue::ChangeVisibility& change,
@@ -106,8 +107,20 @@ private:
     void check_redriven(ReferenceQueue& queue, const queue::BeginTransfer& begin, const std::vector<MessageSeq>& taken);
     void admit_transfer(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
                         const queue::AdmitReply& reply);
+    void admit_messages(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit, Effects::Batch& batch);
     void check_label(const queue::AdmitTransfer& admit, size_t entry, const ReferenceQueue::Message& original) const;
     void end_transfer(QueueId id, ReferenceQueue& queue, const queue::EndTransfer& end);
+    // judge_topics.cc
+    void publish(const queue::Command& command, ReferenceQueue& topic, const queue::SendEntry& entry,
+                 const queue::Route& route, queue::SendResult result, bool stored);
+    void leave_backlog(QueueId id, ReferenceQueue& topic, SubscriptionId subscription, MessageSeq seq,
+                       TopicJournal::Fate fate);
+    void begin_delivery(QueueId id, ReferenceQueue& topic, const queue::BeginTransfer& begin,
+                        const queue::BeginReply& reply);
+    void admit_delivery(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit, Effects::Batch& batch);
+    void end_delivery(QueueId id, ReferenceQueue& topic, const queue::EndTransfer& end);
+    void discard_backlog(QueueId id, ReferenceQueue& topic, const queue::DiscardBacklog& discard,
+                         const queue::PurgeReply& reply);
     // judge_moves.cc
     bool judge_move(const queue::Command& command, const queue::Reply& reply);
     void seal(QueueId id, CatalogueVersion move);

@@ -46,16 +46,22 @@ MessageSeq GroupJudge::store(QueueId id, ReferenceQueue& queue, const queue::Sen
     return seq;
 }
 
-void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send, const queue::SendReply& reply) {
+void GroupJudge::send(const queue::Command& command, ReferenceQueue& queue, const queue::SendReply& reply) {
+    const QueueId id = command.queue;
+    const auto& send = std::get<queue::Send>(command.operation);
     if (reply.results.size() != send.entries.size()) {
         return found("Q13", "a send has not one result for each message");
     }
+    const auto routes = queue.attributes.topic ? queue::decode_routes(send.routes, send.entries.size()) : std::nullopt;
+    if (queue.attributes.topic ? !routes : !send.routes.empty())
+        return found("Q36", "a topic takes messages without recipients, or a queue takes some with them");
     std::set<uint64_t> full_groups;
     for (size_t i = 0; i < send.entries.size(); ++i) {
         const queue::SendEntry& entry = send.entries[i];
         const size_t size = entry.content.size();
         ErrorCode expected = error_of(entry, queue, queue.lossless && !send.may_expire_unseen);
         const MessageSeq original = expected == ErrorCode::ok ? original_of(queue, entry) : MessageSeq{};
+        if (expected == ErrorCode::ok && !original && routes) expected = (*routes)[i].refusal.error;
         if (expected == ErrorCode::ok && !original) {
             expected = full_groups.contains(entry.group)
                            ? ErrorCode::queue_full
@@ -67,11 +73,12 @@ void GroupJudge::send(QueueId id, ReferenceQueue& queue, const queue::Send& send
             found("S1", fmt::format("a message of {} bytes to queue {} got {}, expected {}", size, id.value,
                                     error_name(result.error), error_name(expected)));
         }
-        if (result.error != ErrorCode::ok) continue;
         const int64_t delay = entry.delay_ms < 0 ? queue.attributes.delay_ms : entry.delay_ms;
-        const MessageSeq seq = original ? original : store(id, queue, entry, delay, {});
-        if (!original) remember_id(queue, entry, seq);
-        if (seq != result.seq) {
+        const bool stores = result.error == ErrorCode::ok && !original;
+        const MessageSeq seq = stores ? store(id, queue, entry, delay, {}) : original;
+        if (stores) remember_id(queue, entry, seq);
+        if (routes) publish(command, queue, entry, (*routes)[i], result, stores);
+        if (result.error == ErrorCode::ok && seq != result.seq) {
             found(queue.attributes.fifo ? "Q9" : "Q11", fmt::format("a message of queue {} got number {}, expected {}",
                                                                     id.value, result.seq.value, seq.value));
         }

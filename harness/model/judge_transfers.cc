@@ -15,11 +15,14 @@ using Leaving = ReferenceQueue::Message::Leaving;
 
 void GroupJudge::transfer(QueueId id, ReferenceQueue& queue, const queue::Command& command, const queue::Reply& reply) {
     if (const auto* begin = std::get_if<queue::BeginTransfer>(&command.operation)) {
-        begin_transfer(id, queue, *begin, std::get<queue::BeginReply>(reply.result));
+        const auto& begun = std::get<queue::BeginReply>(reply.result);
+        begin->subscription ? begin_delivery(id, queue, *begin, begun) : begin_transfer(id, queue, *begin, begun);
     } else if (const auto* admit = std::get_if<queue::AdmitTransfer>(&command.operation)) {
         admit_transfer(id, queue, *admit, std::get<queue::AdmitReply>(reply.result));
     } else if (const auto* end = std::get_if<queue::EndTransfer>(&command.operation)) {
-        end_transfer(id, queue, *end);
+        end->subscription ? end_delivery(id, queue, *end) : end_transfer(id, queue, *end);
+    } else if (const auto* discard = std::get_if<queue::DiscardBacklog>(&command.operation)) {
+        discard_backlog(id, queue, *discard, std::get<queue::PurgeReply>(reply.result));
     } else if (const auto* start = std::get_if<queue::StartRedrive>(&command.operation)) {
         queue.redrive = {std::get<queue::RedriveReply>(reply.result).id, *start, queue.next_seq(), time_.ms};
     } else if (const auto* take = std::get_if<queue::TakeShare>(&command.operation)) {
@@ -82,38 +85,49 @@ void GroupJudge::check_redriven(ReferenceQueue& queue, const queue::BeginTransfe
 void GroupJudge::admit_transfer(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
                                 const queue::AdmitReply& reply) {
     const auto known = effects_.batches.find({admit.source, admit.batch});
+    const bool is_of_topic =
+        known == effects_.batches.end() ? admit.like_sends : static_cast<bool>(known->second.topic);
+    const char* invariant = is_of_topic ? "Q37" : "Q16";
     if (known == effects_.batches.end() || known->second.target != id) {
-        return found("Q16", "a queue takes a batch that was not made for it");
+        return found(invariant, "a queue takes a batch that was not made for it");
     }
     for (auto later = std::next(known); later != effects_.batches.end() && later->first.first == admit.source;
          ++later) {
         if (later->second.target == id && later->second.judged)
-            return found("Q16", "a batch is judged after a later one");
+            return found(invariant, "a batch is judged after a later one");
     }
     Effects::Batch& batch = known->second;
+    if (admit.like_sends != (is_of_topic && !batch.diverts))
+        found(invariant, "only what a topic delivers may be delayed or make room, and all of that must");
     if (!batch.judged) {
         queue::AdmitReply& expected = batch.judged.emplace();
         if ((queue.attributes.paused & sends_paused) != 0) expected.obstacle = ErrorCode::queue_paused;
-        for (size_t i = 0; i < admit.entries.size() && expected.obstacle == ErrorCode::ok; ++i) {
-            const queue::SendEntry& entry = admit.entries[i];
-            expected.obstacle = queue.admit(entry.content.size(), time_.ms, removals_left_,
-                                            effects_.bounds.removals_per_message_min, true);
-            if (expected.obstacle != ErrorCode::ok) break;
-            const ReferenceQueue::Message& copy =
-                *queue.find(store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source));
-            const auto original = batch.messages.find(expected.through = admit.numbers[i]);
-            if (original == batch.messages.end() || original->second.body_hash != copy.body_hash ||
-                original->second.group != copy.group) {
-                found("Q12", "a message has changed on its way to another queue");
-            } else {
-                check_label(admit, i, original->second);
-            }
-            batch.taken.insert(expected.through);
-        }
+        is_of_topic ? admit_delivery(id, queue, admit, batch) : admit_messages(id, queue, admit, batch);
     }
     if (reply.through != batch.judged->through || reply.obstacle != batch.judged->obstacle) {
-        found("Q16", fmt::format("a queue says that it has taken a batch up to message {}, but has up to {}",
-                                 reply.through.value, batch.judged->through.value));
+        found(invariant, fmt::format("a queue says that it has taken a batch up to message {}, but has up to {}",
+                                     reply.through.value, batch.judged->through.value));
+    }
+}
+
+void GroupJudge::admit_messages(QueueId id, ReferenceQueue& queue, const queue::AdmitTransfer& admit,
+                                Effects::Batch& batch) {
+    queue::AdmitReply& expected = *batch.judged;
+    for (size_t i = 0; i < admit.entries.size() && expected.obstacle == ErrorCode::ok; ++i) {
+        const queue::SendEntry& entry = admit.entries[i];
+        expected.obstacle =
+            queue.admit(entry.content.size(), time_.ms, removals_left_, effects_.bounds.removals_per_message_min, true);
+        if (expected.obstacle != ErrorCode::ok) break;
+        const ReferenceQueue::Message& copy =
+            *queue.find(store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source));
+        const auto original = batch.messages.find(expected.through = admit.numbers[i]);
+        if (original == batch.messages.end() || original->second.body_hash != copy.body_hash ||
+            original->second.group != copy.group) {
+            found("Q12", "a message has changed on its way to another queue");
+        } else {
+            check_label(admit, i, original->second);
+        }
+        batch.taken.insert(expected.through);
     }
 }
 

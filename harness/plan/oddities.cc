@@ -72,7 +72,7 @@ std::string oddity(const RunPlan& plan, const PlannedOperation& op) {
 bool has_scenario(const RunPlan& plan) {
     return plan.drill != 0 || !plan.attacks.empty() || plan.tours != 0 || plan.library_clients != 0 ||
            plan.hot_queue != 0 || plan.fills_disk != 0 || plan.policies > 0 || plan.poison_messages > 0 ||
-           plan.allowed_sources > 0 || plan.partitions_ahead > 0;
+           plan.allowed_sources > 0 || plan.partitions_ahead > 0 || plan.topics != 0;
 }
 
 bool has_weights(const RunPlan& plan) {

@@ -23,7 +23,7 @@ uint64_t switches_of_shape(PlanKind kind) {
         case PlanKind::members: return bit_of(Switch::member_changes);
         case PlanKind::moves: return bit_of(Switch::queue_moves);
         case PlanKind::parts: return bits_of(Switch::member_changes, Switch::queue_moves, Switch::hot_queue);
-        case PlanKind::features: return feature_switches | protocol_switches;
+        case PlanKind::features: return feature_switches | protocol_switches | bit_of(Switch::topics);
         case PlanKind::sqs: return sqs_switches;
         case PlanKind::backups: return bit_of(Switch::backups);
         default: return 0;
@@ -40,7 +40,7 @@ uint64_t covering_set_of(uint64_t seed) {
 // Adds what a backup has to cope with, and leaves out what only makes a run longer.
 uint64_t favour_backups(uint64_t wanted, const PlanDraws& w) {
     using enum Switch;
-    for (const Switch which : {fifo, dead_letters, queue_moves, scrubbing}) {
+    for (const Switch which : {fifo, dead_letters, queue_moves, scrubbing, topics}) {
         if (w.chance(2'000 + static_cast<uint64_t>(which), 50)) wanted |= bit_of(which);
     }
     return wanted & ~bits_of(drills, short_retention);

@@ -16,6 +16,8 @@
 #include "harness/scenarios/subscription_run.h"
 #include "harness/scenarios/tours.h"
 #include "harness/testbed/judging.h"
+#include "harness/topics/stuck_subscriber.h"
+#include "harness/topics/topic_run.h"
 
 namespace quern::harness {
 
@@ -78,6 +80,8 @@ std::vector<MakeWorkload> workloads_of(const RunPlan& plan) {
         {make_workload<DiskFiller>, plan.fills_disk != 0 || plan.small_disks != 0},
         {make_workload<RisingLevel>, plan.rising_level != 0},
         {make_workload<Accounts>, plan.accounts != 0 && has_usual_limits(plan)},
+        {make_workload<TopicRun>, plan.topics != 0},
+        {make_workload<ScriptAt<Stage::stable, try_stuck_subscriber>>, plan.topics != 0 && has_space},
         {make_workload<HostileRun>, !plan.attacks.empty()},
     };
     std::vector<MakeWorkload> on;

@@ -45,7 +45,7 @@ void ListingRun::note(const metadata::Catalogue& catalogue) {
     users.insert(Accounts::user_names.begin(), Accounts::user_names.end());
     std::set<std::string> queues;
     for (const metadata::QueueRecord* record : catalogue.queues_after({}, limits::queues_max)) {
-        queues.emplace(record->whole_name());
+        if (!record->is_topic()) queues.emplace(record->whole_name());
     }
     std::erase_if(queues, [&](const std::string& name) {
         return catalogue.find_queue(metadata::QueueName{std::string(metadata::default_account), name}) == nullptr;

@@ -222,7 +222,7 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     if (undisturbed_before_drill(plan, faults) && plan.drill == 0 && !has_narrow_log(plan))
         options.prompt_ms = wake_up_ms;
     options.deletions_told =
-        plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0;
+        plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0 && plan.topics == 0;
     options.changes_recorded = true;
     options.begins_at_older_level = plan.rising_level != 0;
     options.lists_other_queues = plan.listings != 0 || !plan.attacks.empty();

@@ -208,7 +208,7 @@ const std::vector<Room>& test_bed_rooms() {
         {"harness/workload/sqs",
          {"system/base", "system/io", "harness/history"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/http/date.h", "system/wire/client_messages.h",
-          "system/wire/characters.h", "system/wire/message_attributes.h"},
+          "system/wire/characters.h", "system/wire/message_attributes.h", "system/wire/publication.h"},
          {"expat.h", "llhttp.h", "openssl/", "rapidjson/"}},
         {"harness/workload",
          {"system/base", "system/io", "system/client", "harness/history", "harness/hostile", "harness/plan"},
@@ -323,12 +323,15 @@ const std::vector<Room>& run_layers() {
                       {"malloc.h"}};
         std::vector<Room> layers;
         for (const char* folder : {"harness/audit", "harness/testbed", "harness/settle", "harness/scenarios",
-                                   "harness/drills", "harness/backups", "harness/run"}) {
+                                   "harness/drills", "harness/backups", "harness/topics", "harness/run"}) {
             layer.folder = folder;
             if (layer.folder == "harness/scenarios")
                 layer.folders.emplace_back("system/sqs");  // to set policies natively
             if (layer.folder == "harness/backups")
                 layer.folders.insert(layer.folders.end(), {"system/backup", "system/disk", "system/sqs"});
+            if (layer.folder == "harness/topics")
+                layer.headers.insert(layer.headers.end(),
+                                     {"system/wire/client_messages.h", "system/wire/publication.h"});
             layers.push_back(layer);
             layer.folders.emplace_back(folder);
         }

@@ -40,11 +40,29 @@ constexpr auto error_kinds = std::to_array<ErrorKind>({
     {"UnknownOperationException", 404, "UnknownOperationException", ErrorCode::unsupported_operation},
 });
 
+// SNS has no JSON protocol. `type` is the SQS code in whose place each of these stands.
+constexpr auto sns_error_kinds = std::to_array<ErrorKind>({
+    {"AuthorizationError", 403, "AccessDenied", ErrorCode::access_denied},
+    {"InternalError", 500, "InternalFailure", ErrorCode::outcome_unknown},
+    {"InvalidParameter", 400, "InvalidParameterValue", invalid},
+    {"InvalidParameter", 400, "AWS.SimpleQueueService.UnsupportedOperation", invalid},
+    {"NotFound", 404, "AWS.SimpleQueueService.NonExistentQueue", ErrorCode::queue_does_not_exist},
+    {"ParameterValueInvalid", 400, {}, invalid},
+    {"Throttled", 429, "RequestThrottled", ErrorCode::overloaded},
+    {"Throttled", 429, "OverLimit", ErrorCode::overloaded},
+});
+
 ErrorCode native_code_of(const ApiError& error) {
     if (error.native != ErrorCode::ok) return error.native;
-    if (const ErrorKind* kind = find_error_kind(error.code)) return kind->native;
-    if (error.code.empty() && error.status == 503) return ErrorCode::overloaded;
-    return error.code.empty() && error.status == 408 ? ErrorCode::timed_out : ErrorCode::protocol_error;
+    if (error.code.empty()) {
+        return error.status == 503   ? ErrorCode::overloaded
+               : error.status == 408 ? ErrorCode::timed_out
+                                     : ErrorCode::protocol_error;
+    }
+    for (const bool of_sns : {false, true}) {
+        if (const ErrorKind* kind = find_error_kind(error.code, of_sns)) return kind->native;
+    }
+    return ErrorCode::protocol_error;
 }
 
 }  // namespace
@@ -55,7 +73,8 @@ bool ApiError::refuses_signature() const {
 
 bool ApiError::is_transient() const {
     const ErrorCode cause = native_code_of(*this);
-    const bool sdk_retries = status >= 500 || status == 408 || code == "RequestThrottled";
+    const bool is_throttled = code == "RequestThrottled" || (code == "Throttled" && cause != ErrorCode::queue_full);
+    const bool sdk_retries = status >= 500 || status == 408 || is_throttled;
     return sdk_retries && (error_info(cause).retryable || cause == ErrorCode::queue_changed);
 }
 
@@ -63,12 +82,22 @@ Error ApiError::to_native() const { return Error(native_code_of(*this), message)
 
 std::string ApiError::to_string() const { return fmt::format("{} {} ({:.300})", status, code, message); }
 
-const ErrorKind* find_error_kind(std::string_view code) {
+const ErrorKind* find_error_kind(std::string_view code, bool of_sns) {
+    if (of_sns) {
+        const auto* own = std::ranges::find(sns_error_kinds, code, &ErrorKind::code);
+        if (own != sns_error_kinds.end()) return own;
+        if (std::ranges::count(sns_error_kinds, code, &ErrorKind::type) > 0) return nullptr;
+    }
     const auto* found = std::ranges::find(error_kinds, code, &ErrorKind::code);
     return found == error_kinds.end() ? nullptr : found;
 }
 
-std::string_view code_for(ErrorCode native, Outcome outcome) {
+std::string_view code_for(ErrorCode native, Outcome outcome, bool of_sns) {
+    if (of_sns) {
+        const std::string_view of_sqs = code_for(native, outcome);
+        const auto* own = std::ranges::find(sns_error_kinds, of_sqs, &ErrorKind::type);
+        return own == sns_error_kinds.end() ? of_sqs : own->code;
+    }
     if (outcome == Outcome::unknown) return "InternalFailure";
     switch (native) {
         case ErrorCode::access_denied: return "AccessDenied";
@@ -91,9 +120,9 @@ std::string_view code_for(ErrorCode native, Outcome outcome) {
     }
 }
 
-ApiError read_entry_error(const Reader& entry) {
+ApiError read_entry_error(const Reader& entry, bool of_sns) {
     ApiError error{0, std::string(entry.text("Code")), std::string(entry.text("Message"))};
-    const ErrorKind* kind = find_error_kind(error.code);
+    const ErrorKind* kind = find_error_kind(error.code, of_sns);
     if (entry.expect(kind != nullptr, "a batch entry has an undocumented error code")) error.status = kind->status;
     entry.expect(entry.flag("SenderFault") == (error.status < 500), "SenderFault does not fit the entry's error code");
     entry.expect(!error.message.empty(), "a batch entry's error has no message");

@@ -1,4 +1,4 @@
-// The errors of SQS as docs/clients/sqs.md describes them, and the native errors that they stand for.
+// The errors of SQS as docs/clients/sqs.md describes them, those of a publish, and the native errors that they stand for.
 #pragma once
 
 #include <string>
@@ -33,11 +33,11 @@ struct ErrorKind {
     ErrorCode native;       // if the response names none
 };
 // Returns null for a code that is not documented.
-const ErrorKind* find_error_kind(std::string_view code);
-// Returns the SQS code that must accompany a native error.
-std::string_view code_for(ErrorCode native, Outcome outcome);
+const ErrorKind* find_error_kind(std::string_view code, bool of_sns = false);
+// Returns the code that must accompany a native error.
+std::string_view code_for(ErrorCode native, Outcome outcome, bool of_sns = false);
 
 // Reads the error of one entry of a batch.
-ApiError read_entry_error(const Reader& entry);
+ApiError read_entry_error(const Reader& entry, bool of_sns = false);
 
 }  // namespace quern::harness::aws

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::string_view sqs_namespace = "http://queue.amazonaws.com/doc/2012-11-05/";
 constexpr std::string_view sts_namespace = "https://sts.amazonaws.com/doc/2011-06-15/";
+constexpr std::string_view sns_namespace = "http://sns.amazonaws.com/doc/2010-03-31/";
 
 void check_headers(const Style& style, const HttpResponse& response, Session& session, const Reader& reader) {
     reader.expect(response.header("content-type") == (style.json ? "application/x-amz-json-1.0" : "text/xml"),
@@ -40,7 +41,9 @@ void read_success(ApiCall& call, bool json, const HttpResponse& response, const 
     if (json) return call.on_result(reader, result);
     const ApiRequest& request = call.request;
     reader.expect(root.name == request.action + "Response", "the root element is not that of the action");
-    reader.expect_text("@xmlns", request.service == "sts" ? sts_namespace : sqs_namespace);
+    reader.expect_text("@xmlns", request.service == "sts"   ? sts_namespace
+                                 : request.service == "sns" ? sns_namespace
+                                                            : sqs_namespace);
     reader.member("ResponseMetadata").expect_text("RequestId", response.header("x-amzn-requestid"));
     call.on_result(call.has_result ? reader.member(request.action + "Result") : reader, result);
 }
@@ -58,14 +61,16 @@ std::string_view read_json_error(const HttpResponse& response, const Reader& rea
     return header.substr(std::min(separator + 1, header.size()));
 }
 
-std::string_view read_xml_error(const HttpResponse& response, const Node& root, const Reader& reader, ApiError& error) {
+std::string_view read_xml_error(bool of_sns, const HttpResponse& response, const Node& root, const Reader& reader,
+                                ApiError& error) {
     if (root.name == "UnknownOperationException") {
         error.code = error.message = root.name;
         return "Sender";
     }
     reader.expect(root.name == "ErrorResponse", "the root element is not that of an error");
     const std::string_view space = reader.text("@xmlns");
-    reader.expect(space == sqs_namespace || space == sts_namespace, "the XML namespace is wrong");
+    reader.expect(of_sns ? space == sns_namespace : space == sqs_namespace || space == sts_namespace,
+                  "the XML namespace is wrong");
     reader.expect_text("RequestId", response.header("x-amzn-requestid"));
     const Reader details = reader.member("Error");
     error.code = details.text("Code");
@@ -74,11 +79,11 @@ std::string_view read_xml_error(const HttpResponse& response, const Node& root, 
     return details.text("Type");
 }
 
-ApiError read_error(bool json, const HttpResponse& response, const Node& root, const Reader& reader) {
+ApiError read_error(bool json, bool of_sns, const HttpResponse& response, const Node& root, const Reader& reader) {
     ApiError error{response.status};
     const std::string_view side =
-        json ? read_json_error(response, reader, error) : read_xml_error(response, root, reader, error);
-    const ErrorKind* kind = find_error_kind(error.code);
+        json ? read_json_error(response, reader, error) : read_xml_error(of_sns, response, root, reader, error);
+    const ErrorKind* kind = find_error_kind(error.code, of_sns);
     reader.expect(kind != nullptr, "the error code is not documented");
     reader.expect(kind == nullptr || kind->status == error.status, "the status does not fit the error code");
     reader.expect(side == (error.status < 500 ? "Sender" : "Receiver"), "the error blames the wrong side");
@@ -92,7 +97,10 @@ ApiError read_error(bool json, const HttpResponse& response, const Node& root, c
         static const std::vector<ErrorCode> codes = all_error_codes();
         const auto found = std::ranges::find(codes, name, error_name);
         if (reader.expect(found != codes.end(), "X-Quern-Error is no error code")) error.native = *found;
-        reader.expect(error.code == code_for(error.native, error.outcome), "the error code does not fit X-Quern-Error");
+        const bool is_about_attributes =
+            error.code == "ParameterValueInvalid" && error.native == ErrorCode::invalid_argument;
+        reader.expect(is_about_attributes || error.code == code_for(error.native, error.outcome, of_sns),
+                      "the error code does not fit X-Quern-Error");
     }
     return error;
 }
@@ -121,7 +129,7 @@ SqsResult evaluate(ApiCall& call, const Style& style, const HttpResponse& respon
         if (response.status == 200) {
             read_success(call, style.json, response, *root, result);
         } else {
-            error = read_error(style.json, response, *root, reader);
+            error = read_error(style.json, call.request.service == "sns", response, *root, reader);
         }
         reader.expect_nothing_else();
     }

@@ -61,7 +61,9 @@ void add_parameters(const ApiRequest& request, const Style& style, const Session
     }
     FormFields fields = to_form(request.action, request.parameters);
     fields.emplace_back("Action", request.action);
-    fields.emplace_back("Version", request.service == "sts" ? "2011-06-15" : "2012-11-05");
+    fields.emplace_back("Version", request.service == "sts"   ? "2011-06-15"
+                                   : request.service == "sns" ? "2010-03-31"
+                                                              : "2012-11-05");
     if (!url.empty()) fields.emplace_back("QueueUrl", percent_encoded(url));
     http.body = request.raw_body ? *request.raw_body : joined(fields);
     if (style.get && !request.raw_body && http.body.size() <= query_bytes_max) {

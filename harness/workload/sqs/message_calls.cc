@@ -1,4 +1,4 @@
-// The actions that exist for one message and as a batch: sends, deletes and changes of visibility.
+// The actions that exist for one message and as a batch: sends, publishes, deletes and changes of visibility.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include "harness/workload/sqs/api_call.h"
 #include "harness/workload/sqs/encoding.h"
 #include "system/wire/characters.h"
+#include "system/wire/publication.h"
 
 namespace quern::harness::aws {
 
@@ -30,13 +31,13 @@ public:
             answered[index] = true;
             return index;
         };
-        for (const Reader& entry : result.list("Successful", request.action + "ResultEntry")) {
+        for (const Reader& entry : entries_in(result, "Successful", request.action + "ResultEntry")) {
             const std::optional<size_t> index = index_of(entry);
             if (index && entry.expect(*index < count_, "an invalid entry succeeded")) on_entry(*index, entry, response);
         }
-        for (const Reader& entry : result.list("Failed", "BatchResultErrorEntry")) {
+        for (const Reader& entry : entries_in(result, "Failed", "BatchResultErrorEntry")) {
             const std::optional<size_t> index = index_of(entry);
-            const ApiError error = read_entry_error(entry);
+            const ApiError error = read_entry_error(entry, request.service == "sns");
             if (!index) continue;
             if (*index < count_ ? on_entry_error(*index, error, response) : error.code == invalid_code_) continue;
             entry.expect(false, "an entry has the wrong error: " + error.to_string());
@@ -87,6 +88,10 @@ protected:
     size_t count_ = 0;  // of the valid entries
 
 private:
+    std::vector<Reader> entries_in(const Reader& result, std::string_view list, std::string_view sqs_item) const {
+        return request.service == "sns" ? result.member(list).list({}, "member") : result.list(list, sqs_item);
+    }
+
     std::vector<std::string> ids_;  // of a batch; that of the invalid entry is last
     std::string_view invalid_code_;
 };
@@ -126,10 +131,47 @@ int64_t number_after(const ApiError& error, std::string_view words) {
     return at == std::string::npos ? -1 : std::strtoll(error.message.c_str() + at + words.size(), nullptr, 10);
 }
 
-class SendCall final : public EntriesCall {
+// What sends and publishes have in common.
+class StoringCall : public EntriesCall {
 public:
-    explicit SendCall(const CallSource& source)
-        : session_(source.session), is_fifo_(metadata::is_fifo_name(source.request.queue_name)) {
+    explicit StoringCall(const CallSource& source)
+        : session_(source.session), is_fifo_(metadata::is_fifo_name(source.request.queue_name)) {}
+
+    // In a queue of another ID, which was created since, the retry is a new send.
+    bool on_repeated(const wire::Response& first, SqsResult& retry, Duration) final {
+        if (first.queue != retry.response->queue) return false;
+        const auto same = [](const queue::SendResult& a, const queue::SendResult& b) {
+            return a.error == b.error && a.seq == b.seq;
+        };
+        if (!std::ranges::equal(std::get<wire::SendResponse>(first.body).results,
+                                std::get<wire::SendResponse>(retry.response->body).results, same)) {
+            note(retry.details, "a retried send has other results or message IDs than its first attempt");
+        }
+        return true;
+    }
+
+protected:
+    void begin(wire::Response& response) const final {
+        response.body = wire::SendResponse{std::vector<queue::SendResult>(count_)};
+    }
+
+    void on_entry(size_t index, const Reader& entry, wire::Response& response) const override {
+        const std::optional<queue::MessageId> id = to_message_id(entry.text("MessageId"), session_.options.cluster());
+        if (!entry.expect(id.has_value(), "MessageId is no UUID of version 4")) return;
+        entry.expect(id->queue && id->seq, "MessageId names no message");
+        entry.expect(!response.queue || response.queue == id->queue, "the IDs of a batch name different queues");
+        response.queue = id->queue;
+        std::get<wire::SendResponse>(response.body).results[index].seq = id->seq;
+        entry.expect_text("SequenceNumber", is_fifo_ ? fmt::format("1{:019}", id->seq.value) : "");
+    }
+
+    const Session& session_;
+    const bool is_fifo_;
+};
+
+class SendCall final : public StoringCall {
+public:
+    explicit SendCall(const CallSource& source) : StoringCall(source) {
         request.action = "SendMessage";
         request.queue = source.request.queue_name;
         const std::vector<queue::SendEntry>& sent = std::get<wire::SendRequest>(source.request.operation).entries;
@@ -151,19 +193,6 @@ public:
         if (lacks_group_ && error.says("MessageGroupId"))
             return error.code == (request.action == "SendMessage" ? "MissingParameter" : "InvalidParameterValue");
         return EntriesCall::on_error(error, into);
-    }
-
-    // In a queue of another ID, which was created since, the retry is a new send.
-    bool on_repeated(const wire::Response& first, SqsResult& retry, Duration) override {
-        if (first.queue != retry.response->queue) return false;
-        const auto same = [](const queue::SendResult& a, const queue::SendResult& b) {
-            return a.error == b.error && a.seq == b.seq;
-        };
-        if (!std::ranges::equal(std::get<wire::SendResponse>(first.body).results,
-                                std::get<wire::SendResponse>(retry.response->body).results, same)) {
-            note(retry.details, "a retried send has other results or message IDs than its first attempt");
-        }
-        return true;
     }
 
 private:
@@ -206,21 +235,11 @@ private:
         return entry;
     }
 
-    void begin(wire::Response& response) const override {
-        response.body = wire::SendResponse{std::vector<queue::SendResult>(count_)};
-    }
-
     void on_entry(size_t index, const Reader& entry, wire::Response& response) const override {
-        const std::optional<queue::MessageId> id = to_message_id(entry.text("MessageId"), session_.options.cluster());
-        if (!entry.expect(id.has_value(), "MessageId is no UUID of version 4")) return;
-        entry.expect(id->queue && id->seq, "MessageId names no message");
-        entry.expect(!response.queue || response.queue == id->queue, "the IDs of a batch name different queues");
-        response.queue = id->queue;
-        std::get<wire::SendResponse>(response.body).results[index].seq = id->seq;
+        StoringCall::on_entry(index, entry, response);
         entry.expect_text("MD5OfMessageBody", expected_[index].body_md5);
         entry.expect_text("MD5OfMessageAttributes", expected_[index].attributes_md5);
         entry.expect_text("MD5OfMessageSystemAttributes", expected_[index].system_md5);
-        entry.expect_text("SequenceNumber", is_fifo_ ? fmt::format("1{:019}", id->seq.value) : "");
     }
 
     bool on_entry_error(size_t index, const ApiError& error, wire::Response& response) const override {
@@ -238,10 +257,60 @@ private:
         return true;
     }
 
-    const Session& session_;
-    const bool is_fifo_;
     bool lacks_group_ = false;
     std::vector<Expected> expected_;
+};
+
+// SNS has only the Query protocol, in which it numbers the members of lists and maps.
+class PublishCall final : public StoringCall {
+public:
+    explicit PublishCall(const CallSource& source) : StoringCall(source) {
+        request.action = "Publish";
+        request.service = "sns";
+        request.stores_trace = true;
+        std::vector<Node> entries;
+        for (const queue::SendEntry& entry : std::get<wire::SendRequest>(source.request.operation).entries)
+            entries.push_back(entry_of(entry));
+        Node invalid = entries.front();
+        invalid.children.front().value.clear();
+        set_entries(std::move(entries), std::move(invalid), "InvalidParameter", source.random);
+        if (request.action == "PublishBatch") {
+            Node& list = request.parameters.children.front();
+            list.name = "PublishBatchRequestEntries";
+            for (size_t i = 0; i < list.children.size(); ++i) list.children[i].name = fmt::format("member.{}", i + 1);
+        }
+        request.parameters.add_text("TopicArn", fmt::format("arn:aws:sns:{}:{}:{}", session_.region, account_id,
+                                                            metadata::without_topic_mark(source.request.queue_name)));
+    }
+
+private:
+    static Node entry_of(const queue::SendEntry& sent) {
+        const std::string_view content = as_text(sent.content.first(sent.content.size() - sent.label_bytes));
+        const wire::Publication publication = wire::decode_publication(content.substr(sent.body_bytes)).value();
+        const queue::Label label = queue::decode_label(sent.content, sent.label_bytes).value();
+        Node entry;
+        entry.add_text("Message", content.substr(0, sent.body_bytes));
+        if (!publication.subject.empty()) entry.add_text("Subject", publication.subject);
+        if (!label.group.empty()) entry.add_text("MessageGroupId", label.group);
+        if (!label.deduplication.empty()) entry.add_text("MessageDeduplicationId", label.deduplication);
+        size_t number = publication.attributes.user.size();  // in reverse order, because the gateway must sort them
+        for (const wire::MessageAttribute& one : publication.attributes.user) {
+            Node& fields = entry.add(Node::Type::object, fmt::format("MessageAttributes.entry.{}", number--));
+            fields.add_text("Name", one.name).add_text("Value.DataType", one.type);
+            one.is_binary() ? fields.add_text("Value.BinaryValue", to_base64(one.value))
+                            : fields.add_text("Value.StringValue", one.value);
+        }
+        return entry;
+    }
+
+    bool on_entry_error(size_t index, const ApiError& error, wire::Response& response) const override {
+        ErrorCode& code = std::get<wire::SendResponse>(response.body).results[index].error;
+        if (error.code == "Throttled" && error.says("backlog")) code = ErrorCode::queue_full;
+        if (error.code == "ServiceUnavailable" && error.says("queue_paused")) code = ErrorCode::queue_paused;
+        if (error.code == "ParameterValueInvalid" && error.says("RawMessageDelivery"))
+            code = ErrorCode::invalid_argument;
+        return code != ErrorCode::ok && (error.native == ErrorCode::ok || error.native == code);
+    }
 };
 
 template <typename Response>
@@ -305,7 +374,10 @@ bool can_express_send(std::string_view queue, const wire::SendRequest& send) {
     return !send.entries.empty() && send.entries.size() <= batch_entries_max && bytes <= batch_bytes_max;
 }
 
-std::unique_ptr<ApiCall> make_send(const CallSource& source) { return std::make_unique<SendCall>(source); }
+std::unique_ptr<ApiCall> make_send(const CallSource& source) {
+    if (source.request.is_topic) return std::make_unique<PublishCall>(source);
+    return std::make_unique<SendCall>(source);
+}
 
 std::unique_ptr<ApiCall> make_receipts_call(const CallSource& source) {
     std::vector<Node> entries;

@@ -83,6 +83,10 @@ TEST(Switches, features_and_sqs_are_common) {
     EXPECT_GT(per_mille_with(bits_of(Switch::announce, Switch::names_askers, Switch::notes_key_uses)), 500);
 }
 
+TEST(Switches, a_quarter_of_the_plans_have_topics) {
+    EXPECT_NEAR(static_cast<double>(per_mille_with(bit_of(Switch::topics))), 270, 50);
+}
+
 // The combinations in which bugs of the queue were found on real nodes.
 TEST(Switches, triples_that_once_hid_bugs_are_not_rare) {
     using enum Switch;

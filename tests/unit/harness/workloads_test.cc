@@ -34,6 +34,13 @@ TEST(Workloads, disks_fill_and_the_level_rises_during_the_faults) {
     EXPECT_EQ(tallies_with("rising_level on\n")["levels.raised"], 1U);
 }
 
+TEST(Workloads, published_messages_meet_every_fate) {
+    auto tallies = tallies_with("topics on\nsqs_query on\nqueue_moves 1\n");
+    for (const char* name : {"topics.delivered", "topics.diverted", "topics.discarded", "topics.received",
+                             "topics.sdk_calls", "topics.moved"})
+        EXPECT_GT(tallies[name], 0U) << name;
+}
+
 TEST(Workloads, calls_behind_the_barrier_are_strict) {
     EXPECT_EQ(tallies_with("barrier on\n")["calls.strict"], tallies_with("")["calls.strict"] + 3);
 }
