@@ -11,10 +11,11 @@ namespace quern::harness {
 
 namespace {
 
-// In a whole run, however long it is. Each change of a subscription adds a publish.
+// In a whole run. Each change of a subscription adds a publish.
 constexpr uint64_t publishes_per_run = 50;
 constexpr uint64_t topic_changes_per_run = 50;
 constexpr uint64_t topic_receives_per_run = 80;
+constexpr uint64_t topic_step_ns_min = 20'000'000;  // on average, so a very short run has fewer
 
 std::string topic_call_text(const wire::Request& request) {
     std::string text = fmt::format("{} {}", wire::operation_name(request.operation), request.queue_name);
@@ -137,6 +138,7 @@ void TopicRun::stop() {
 void TopicRun::repeat(uint64_t count, Duration length, void (TopicRun::*step)()) {
     const auto span_ns = static_cast<uint64_t>(length.ns) + 1;
     const uint64_t close_ns = static_cast<uint64_t>(bed_.plan().latency_us + bed_.plan().sync_us) * 10'000;
+    count = std::min(count, span_ns / topic_step_ns_min);
     uint64_t at_ns = 0;
     for (uint64_t i = 0; i < count; ++i) {
         at_ns = random_.chance(1, 3) ? at_ns + random_.below(close_ns) : random_.below(span_ns);

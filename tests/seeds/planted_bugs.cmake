@@ -32,11 +32,14 @@ file(STRINGS ${table} rows REGEX "^[a-z]")
 foreach(row ${rows})
     separate_arguments(columns UNIX_COMMAND "${row}")
     list(POP_FRONT columns bug plan invariant)
-    add_test(NAME planted_bugs.${bug}_is_caught_by_its_plan
+    set(name planted_bugs.${bug}_is_caught_by_its_plan)
+    if(TEST ${name})
+        set(name planted_bugs.${bug}_is_caught_by_${plan})
+    endif()
+    add_test(NAME ${name}
              COMMAND quern-sim-planted replay ${columns} --quiet --bug ${bug}
                      --plan ${CMAKE_CURRENT_LIST_DIR}/plans/${plan}.plan)
-    set_tests_properties(planted_bugs.${bug}_is_caught_by_its_plan PROPERTIES
-                         PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
+    set_tests_properties(${name} PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
 endforeach()
 
 add_test(NAME planted_bugs.elections_slow_down_is_caught_by_its_rate
