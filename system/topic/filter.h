@@ -12,7 +12,7 @@
 namespace quern::topic {
 
 // Bounds the work of all filters on one request. A step takes about as long as comparing two short strings.
-constexpr int64_t filter_steps_max = 20'000'000;
+constexpr int64_t filter_steps_max = 5'000'000;
 
 // A message as filters see it. Its body is parsed at most once, and only if a filter needs that.
 class FilterInput {

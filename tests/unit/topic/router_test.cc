@@ -130,7 +130,7 @@ TEST_F(Routing, accepts_the_largest_envelope_that_fits_and_no_larger_one) {
 }
 
 TEST_F(Routing, bounds_the_work_of_filters_on_a_request) {
-    for (int i = 0; i < 60; ++i) subscribe(true, R"({"color": [{"wildcard": "*ab*"}]})");
+    for (int i = 0; i < 15; ++i) subscribe(true, R"({"color": [{"wildcard": "*ab*"}]})");
     const Published slow("m", with_color(std::string(200'000, 'a')));
     const std::vector<queue::Route> found = routes({slow.entry(), slow.entry()});
     EXPECT_EQ(found.at(0).refusal.error, ErrorCode::ok);
