@@ -12,6 +12,10 @@ namespace quern::topic {
 
 namespace {
 
+// The URLs in an envelope are those of the delivery, and may be longer by then. They are bounded by
+// metadata::subscription_text_bytes_max and the configuration.
+constexpr size_t envelope_bytes_max = limits::message_bytes_max - 8 * size_t{1024};
+
 queue::SendResult refused(ErrorCode code, size_t limit, size_t actual) {
     return {code, {}, static_cast<int64_t>(limit), static_cast<int64_t>(actual)};
 }
@@ -90,10 +94,9 @@ struct Router::Impl {
         if (const Subscriber* largest = audience.largest_envelope) {
             if (!is_utf8(body)) return {{}, malformed};
             const size_t bound = largest->empty_envelope_bytes + enveloped_bytes_bound(stored.size());
-            const size_t bytes = bound > limits::message_bytes_max ? copy_bytes(*largest, body, *publication) : bound;
-            if (bytes > limits::message_bytes_max) {
-                return {{}, refused(ErrorCode::message_too_large, limits::message_bytes_max, bytes)};
-            }
+            const size_t bytes = bound > envelope_bytes_max ? copy_bytes(*largest, body, *publication) : bound;
+            if (bytes > envelope_bytes_max)
+                return {{}, refused(ErrorCode::message_too_large, envelope_bytes_max, bytes)};
         }
         return {std::move(audience.recipients)};
     }

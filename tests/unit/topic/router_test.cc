@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 #include "system/topic/delivery.h"
 #include "system/topic/filter.h"
@@ -122,10 +123,14 @@ TEST_F(Routing, accepts_the_largest_envelope_that_fits_and_no_larger_one) {
     std::string body(170'000, '\1');
     const Sender sender{record_.name, QueueId{7}, policies_.subscriptions[1], {1, 2}};
     const Copy copy = copy_for(sender, Published(body, publication).message(), false, false);
-    body.append(mebibyte - copy.content.size(), 'a');
+    constexpr int64_t largest = mebibyte - int64_t{8} * 1024;
+    body.append(largest - copy.content.size(), 'a');
     EXPECT_EQ(refusal(Published(body, publication)), accepted);
-    EXPECT_EQ(refusal(Published(body + 'a', publication)),
-              Refusal(ErrorCode::message_too_large, mebibyte, mebibyte + 1));
+    EXPECT_EQ(refusal(Published(body + 'a', publication)), Refusal(ErrorCode::message_too_large, largest, largest + 1));
+    // A subscription that is opened again may have the longest URL, in which each byte is escaped.
+    policies_.subscriptions[1].service_url = std::string(metadata::subscription_text_bytes_max, '\1');
+    EXPECT_LE(copy_for(sender, Published(body, publication).message(), false, false).content.size(),
+              limits::message_bytes_max);
     EXPECT_EQ(std::get<0>(refusal(Published(std::string(mebibyte / 6 - 20, '\1')))), ErrorCode::message_too_large);
 }
 
