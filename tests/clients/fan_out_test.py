@@ -1,4 +1,4 @@
-"""boto3 and the JavaScript SDK publish to a topic that OpenTofu has created, while nodes die, a queue moves, a backup
+"""boto3 and the JavaScript SDK publish to a topic that OpenTofu has created, while nodes die, the topic moves, a backup
 is taken and one queue is full. Each queue must get exactly its own messages."""
 import collections
 import concurrent.futures
@@ -50,9 +50,10 @@ class FanOut(sns_test.OpenTofu):
         self.cluster.quern("backup", "create", self.folder / "backups")
         self.cluster.quern("backup", "verify", self.folder / "backups")
 
-    def move_queue(self):
-        group = self.cluster.json("queue", "show", "orders-packed")["group"]
-        self.cluster.quern("cluster", "move-queue", "orders-packed", 1 if group != 1 else 2)
+    def move(self):
+        for kind, name in ("topic", "orders"), ("queue", "orders-packed"):
+            group = self.cluster.json(kind, "show", name)["group"]
+            self.cluster.quern("cluster", f"move-{kind}", name, 1 if group != 1 else 2)
 
     def publish_through(self, fault, arn, first):
         messages = [{"TopicArn": arn, "Message": str(number), "MessageAttributes": {
@@ -79,7 +80,7 @@ class FanOut(sns_test.OpenTofu):
         node_modules(sns_test.BUILD)
         arn = self.sns.list_topics()["Topics"][0]["TopicArn"]
         self.cluster.quern("queue", "set", "orders-paid", "--max-messages", 100)
-        faults = [self.move_queue, self.kill_topic_leader, self.kill_balancer, self.take_backup, self.kill_queue_leader]
+        faults = [self.move, self.kill_topic_leader, self.kill_balancer, self.take_backup, self.kill_queue_leader]
         for index, fault in enumerate(faults):
             self.publish_through(fault, arn, index * ROUND)
         total = len(faults) * ROUND

@@ -54,6 +54,15 @@ class Commands(SiteTest):
     def bodies(self, topic, queue):
         return [message["body"] for message in self.delivered(topic, queue)]
 
+    def test_a_topic_moves_with_its_backlog(self):
+        self.topic("moved", queues=["moved"])
+        self.quern("topic", "pause", "moved", "--deliveries")
+        self.quern("publish", "moved", "waiting")
+        group = 2 if self.json("topic", "show", "moved")["group"] == 1 else 1
+        self.assertEqual(self.json("cluster", "move-topic", "moved", group), {"topic": "moved", "group": group})
+        self.quern("topic", "resume", "moved")
+        self.assertEqual(self.bodies("moved", "moved"), ["waiting"])
+
     def test_a_topic_is_created_changed_and_deleted_apart_from_the_queue_of_its_name(self):
         self.quern("queue", "create", "twin")
         self.assertEqual(self.quern("topic", "create", "twin", "--tag", "a=1").stdout, "created topic twin\n")

@@ -1,4 +1,4 @@
-// quern cluster move-queue
+// quern cluster move-queue, and move-topic
 #include <fmt/format.h>
 
 #include "system/cli/command.h"
@@ -25,25 +25,31 @@ Result<int> move_queue(const GlobalOptions& global, const MoveOptions& options) 
     }
     if (!moved) return fail(std::move(moved.error()));
     const metadata::QueueRecord& record = moved->record;
-    if (global.json) fmt::print("{{\"queue\":\"{}\",\"group\":{}}}\n", record.name.name, record.group.value);
-    const char* what = record.parts.all.size() > 1 ? "the first partition of queue" : "queue";
-    if (!global.json) fmt::print("{} {} is in group {}\n", what, record.name.name, record.group.value);
+    const char* kind = client::kind_of(record.name.name);
+    const std::string name = client::shown_name(record.name.name);
+    if (global.json) fmt::print("{{\"{}\":\"{}\",\"group\":{}}}\n", kind, name, record.group.value);
+    const char* what = record.parts.all.size() > 1 ? "the first partition of queue" : kind;
+    if (!global.json) fmt::print("{} {} is in group {}\n", what, name, record.group.value);
     return 0;
+}
+
+void add_move_of(const std::string& kind, CLI::App& group, Commands& commands) {
+    auto options = std::make_shared<MoveOptions>();
+    CLI::App* command =
+        commands.add(group, "move-" + kind, "Move a short " + kind + " to another group; its clients see only a pause",
+                     "  quern cluster move-" + kind + " orders 3\n");
+    command->add_option(kind, options->queue, "the " + kind + "'s name")->required();
+    command->add_option("group", options->group, "as `quern cluster status` shows them")
+        ->required()
+        ->check(CLI::Range(0u, UINT32_MAX));
+    command->add_option("--account", options->account, "the " + kind + "'s account, if it is not yours");
+    commands.run(command, [options](const GlobalOptions& global) { return move_queue(global, *options); });
 }
 
 }  // namespace
 
 void add_move_command(CLI::App& group, Commands& commands) {
-    auto options = std::make_shared<MoveOptions>();
-    CLI::App* command =
-        commands.add(group, "move-queue", "Move a short queue to another group; its clients see only a pause",
-                     "  quern cluster move-queue orders 3\n");
-    command->add_option("queue", options->queue, "the queue's name")->required();
-    command->add_option("group", options->group, "as `quern cluster status` shows them")
-        ->required()
-        ->check(CLI::Range(0u, UINT32_MAX));
-    command->add_option("--account", options->account, "the queue's account, if it is not yours");
-    commands.run(command, [options](const GlobalOptions& global) { return move_queue(global, *options); });
+    for (const char* kind : {"queue", "topic"}) add_move_of(kind, group, commands);
 }
 
 }  // namespace quern::cli
