@@ -10,6 +10,7 @@
 #include "system/base/partial_failure.h"
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
+#include "system/metadata/topics.h"
 #include "system/metadata/validate.h"
 #include "system/queue/label.h"
 
@@ -38,9 +39,16 @@ bool enlarge_for(queue::Usage usage, QueueAttributes& attributes) {
 // A cluster below lossless_level would refuse such a queue halfway through the restore. One of an earlier release would
 // store it without the conditions of its policy, so that a Deny would have no effect.
 Result<void> check_level(const Contents& contents, uint32_t level) {
-    if (level < evidence_level && contents.manifest().topics > 0) {
+    const auto needs_topics = [](const auto* record) { return metadata::needs_topics(*record); };
+    const auto is_restored_with_topics = [&](const metadata::QueueRecord* record) {
+        return record->state == metadata::QueueStateKind::active && needs_topics(record);
+    };
+    if (level < evidence_level &&
+        (std::ranges::any_of(contents.catalogue().queues_after({}, SIZE_MAX), is_restored_with_topics) ||
+         std::ranges::any_of(contents.catalogue().list_users("", SIZE_MAX), needs_topics))) {
         return fail(Error(ErrorCode::unsupported_operation,
-                          fmt::format("the backup has topics, which this cluster cannot store; upgrade all its nodes, "
+                          fmt::format("the backup has topics, or grants or policies for them, which this cluster "
+                                      "cannot store; upgrade all its nodes, "
                                       "then run `quern cluster set level={}`",
                                       evidence_level))
                         .with_advice());

@@ -108,11 +108,13 @@ Error entry_error(std::string_view name, const queue::SendResult& result, const 
     if (result.error == ErrorCode::queue_full) {
         error.detail += ": its backlog is full";
         if (!slowest_queue.empty()) error.detail += ", and the slowest subscription is that of queue " + slowest_queue;
+    } else if (result.error == ErrorCode::overloaded) {
+        error.detail += ": filtering the whole request took too much work; publish it again";
     } else if (result.error == ErrorCode::invalid_argument) {
         const bool has_too_many = result.limit == static_cast<int64_t>(wire::message_attributes_max);
         error.detail += has_too_many ? ": a raw subscription takes at most 10 attributes"
                         : result.limit >= 0
-                            ? ": filtering this request takes too much work; publish fewer messages at once"
+                            ? ": filtering it takes too much work; shorten the values that the filters test"
                             : ": only a FIFO topic takes a deduplication id, and an envelope needs a body in UTF-8";
     }
     return topic_error(name, std::move(error));

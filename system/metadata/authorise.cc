@@ -103,10 +103,11 @@ bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue)
     return decide_access(user, action, queue, nullptr).allowed;
 }
 
-bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts) {
+bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts,
+                 ClusterTime time_of_day) {
     const std::string arn = topic_arn(topic, subscription.region);
     const DeliveryFacts facts{arn, without_region(topic.account), without_region(target.name.account),
-                              topic_region(target.name, subscription.region)};
+                              topic_region(target.name, subscription.region), time_of_day};
     const auto names_sns = [](const std::string& principal) { return principal == "*" || principal == sns_principal; };
     bool allow = facts.topic_account == facts.queue_account &&
                  (diverts ? subscription.may_send_dead_letters : subscription.may_send);

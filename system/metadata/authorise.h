@@ -48,7 +48,8 @@ bool allowed_on(const UserRecord& user, Action action, const QueueRecord& queue)
 // True if the topic may deliver to `target`, which is the subscription's queue or, if it `diverts`, its dead-letter queue.
 // The target's policy judges the service sns.amazonaws.com, and a statement that denies wins. Without one that allows,
 // all must be in one account, and whoever named the target must have held `send` on it then.
-bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts);
+bool may_deliver(const QueueName& topic, const Subscription& subscription, const QueueRecord& target, bool diverts,
+                 ClusterTime time_of_day);
 
 // Returns "arn:aws:sns:REGION:ACCOUNT:NAME".
 std::string topic_arn(const QueueName& topic, std::string_view region);

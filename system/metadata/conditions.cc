@@ -309,8 +309,11 @@ std::optional<bool> evaluate(const Condition& condition, const UserRecord& user,
 std::optional<bool> evaluate(const Condition& condition, const DeliveryFacts& delivery) {
     const std::optional<ConditionOperator> test = operator_named(condition.test);
     const ConditionKey* key = key_named(condition.key);
-    if (!test || key == nullptr || find_flaw(condition) || key->source == KeySource::clock) return std::nullopt;
-    const std::string_view actual = value_in_delivery(key->name, delivery);
+    if (!test || key == nullptr || find_flaw(condition)) return std::nullopt;
+    const bool is_time = key->source == KeySource::clock;
+    if (is_time && delivery.time_of_day.ms <= 0) return std::nullopt;
+    const std::string actual =
+        is_time ? std::to_string(delivery.time_of_day.ms / 1000) : std::string(value_in_delivery(key->name, delivery));
     if (actual.empty()) return holds_for_absent_key(*test, condition.values);
     bool matched = false;
     for (const std::string& value : condition.values) {

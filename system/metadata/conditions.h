@@ -49,8 +49,9 @@ struct DeliveryFacts {
     std::string_view topic_account;
     std::string_view queue_account;
     std::string_view region;
+    ClusterTime time_of_day;  // 0: not known
 };
-// The same for a delivery, which the SNS service makes over a secure transport. It has no user, address or time.
+// The same for a delivery, which the SNS service makes over a secure transport. It has no user or address.
 std::optional<bool> evaluate(const Condition& condition, const DeliveryFacts& delivery);
 
 // What the value of a condition's key depends on.

@@ -106,10 +106,12 @@ TransferWork GroupState::transfer_work(QueueId queue, SubscriptionId subscriptio
 std::vector<SubscriptionId> GroupState::backlogs_to_deliver(QueueId topic) const {
     std::vector<SubscriptionId> subscriptions;
     const QueueState* state = impl_->find_open(topic);
-    if (state == nullptr || !state->data().has_deliveries()) return subscriptions;
+    if (state == nullptr || !state->data().extras) return subscriptions;
     const auto& all = state->data().extras->backlogs.all();
     subscriptions.reserve(all.size());
-    for (const auto* one = all.first(); one != nullptr; one = all.after(one->key)) subscriptions.push_back(one->key);
+    for (const auto* one = all.first(); one != nullptr; one = all.after(one->key)) {
+        if (state->data().delivers(one->value)) subscriptions.push_back(one->key);
+    }
     return subscriptions;
 }
 

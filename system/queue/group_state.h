@@ -105,7 +105,7 @@ public:
     // These are about an open queue. Where they take a subscription, they are about that one's backlog in a topic.
     Transfers transfers(QueueId queue) const;
     TransferWork transfer_work(QueueId queue, SubscriptionId subscription = {}) const;
-    // Returns the subscriptions of a topic that have a backlog, by id; none while its deliveries are paused.
+    // Returns the subscriptions of a topic that have a backlog, by id; during a pause, those with a batch in flight.
     std::vector<SubscriptionId> backlogs_to_deliver(QueueId topic) const;
     // Returns what the queue would contribute to a redrive that begins now; no partition if it has no messages.
     RedriveShare redrive_share(QueueId queue) const;

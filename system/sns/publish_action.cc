@@ -31,7 +31,7 @@ Fault refusal_of_message(const queue::SendResult& result, const std::string& slo
                           result.error);
     }
     if (is_invalid && result.limit == topic::filter_steps_max)
-        return invalid("Message Reason: filtering this request takes too much work", result.error);
+        return invalid("Message Reason: filtering this message takes too much work", result.error);
     return translated(Error(result.error, "the topic has refused the message", result.limit, result.actual));
 }
 

@@ -85,8 +85,10 @@ struct Router::Impl {
         if (stored.size() > limits::message_bytes_max) {
             return {{}, refused(ErrorCode::message_too_large, limits::message_bytes_max, stored.size())};
         }
+        const bool has_all_steps = steps == filter_steps_max;
         Audience audience = has_filters ? matching(body, publication->attributes.user, steps) : everybody;
-        if (steps < 0) return {{}, {ErrorCode::invalid_argument, {}, filter_steps_max}};
+        if (steps < 0)
+            return {{}, {has_all_steps ? ErrorCode::invalid_argument : ErrorCode::overloaded, {}, filter_steps_max}};
         const size_t attributes = publication->attributes.user.size();
         if (audience.has_raw && attributes > wire::message_attributes_max) {
             return {{}, refused(ErrorCode::invalid_argument, wire::message_attributes_max, attributes)};

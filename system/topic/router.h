@@ -19,7 +19,7 @@ public:
     // Returns a route for each entry. It has a refusal if the message is malformed or larger than the topic allows, or
     // if a recipient's copy could not be made or would exceed limits::message_bytes_max. A wrong size is
     // message_too_large, and all else invalid_argument. The latter has a limit in two cases: wire::message_attributes_max
-    // for a raw recipient, and filter_steps_max (filter.h), which the entries share. While an open subscription has a
+    // for a raw recipient, and filter_steps_max (filter.h), which the entries share; one that lacks steps because of others gets overloaded. While an open subscription has a
     // filter that cannot be parsed, all messages are refused, since their recipients are unknown.
     std::vector<queue::Route> route(std::span<const queue::SendEntry> entries) const;
     const metadata::QueueRecord& topic() const;

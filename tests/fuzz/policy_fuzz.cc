@@ -26,7 +26,7 @@ bool topic_may_deliver(std::vector<metadata::Statement> statements) {
     metadata::QueueRecord queue;
     queue.name = {metadata::default_account, "q"};
     queue.policies = metadata::QueuePolicies{.statements = std::move(statements)};
-    return metadata::may_deliver({"111122223333", "~t"}, {}, queue, false);
+    return metadata::may_deliver({"111122223333", "~t"}, {}, queue, false, ClusterTime{1'800'000'000'000});
 }
 
 void fuzz_text(std::string_view text, uint32_t level, std::string_view name = "q") {

@@ -1,5 +1,5 @@
 // The calls that take a batch from its source to its target (queue/transfer/transfers.cc). The couriers for dead letters
-// and redrives (courier.h), and for topics (delivery_courier.h), decide which batches there are and what they contain.
+// and redrives (courier.h), and for topics (delivery_worker.h), decide which batches there are and what they contain.
 #pragma once
 
 #include "system/balancer/routing/group_call.h"

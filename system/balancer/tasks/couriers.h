@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "system/balancer/tasks/courier.h"
-#include "system/balancer/tasks/deliveries.h"
+#include "system/balancer/tasks/delivery_workers.h"
 #include "system/base/tuning.h"
 
 namespace quern::balancer {
@@ -31,7 +31,7 @@ public:
         return true;
     }
 
-    // See Deliveries::start().
+    // See DeliveryWorkers::start().
     void deliver(QueueId topic, SubscriptionId subscription, Callback<void()> delivered = {}) {
         deliveries_.start(topic, subscription, std::move(delivered));
     }
@@ -58,7 +58,7 @@ private:
 
     const Context& context_;
     std::map<QueueId, Sent> couriers_;
-    Deliveries deliveries_;
+    DeliveryWorkers deliveries_;
 };
 
 }  // namespace quern::balancer

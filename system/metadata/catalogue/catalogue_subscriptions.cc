@@ -44,9 +44,22 @@ std::optional<Error> refuses_other_account(const ChangeSubscription& command, co
 std::optional<Error> open_subscription(const ChangeSubscription& command, CatalogueVersion next,
                                        std::vector<Subscription>& all, Subscription* stored) {
     if (stored != nullptr && !stored->closed_at) {
-        if (merge_subscription(*stored, command.subscription, command.mask) == *stored) return std::nullopt;
-        return Error(ErrorCode::already_exists,
-                     fmt::format("queue \"{}\" is already subscribed, with other attributes", stored->queue.name));
+        if (merge_subscription(*stored, command.subscription, command.mask) != *stored) {
+            return Error(ErrorCode::already_exists,
+                         fmt::format("queue \"{}\" is already subscribed, with other attributes", stored->queue.name));
+        }
+        // This user may have a permission that the first one lacked.
+        stored->may_send |= command.subscription.may_send;
+        if (stored->dead_letter_queue == command.subscription.dead_letter_queue)
+            stored->may_send_dead_letters |= command.subscription.may_send_dead_letters;
+        return std::nullopt;
+    }
+    // The backlog would be forbidden from then on, and go to a dead-letter queue of this user's choice.
+    if (stored != nullptr && stored->may_send && !command.subscription.may_send) {
+        return Error(ErrorCode::access_denied,
+                     fmt::format("the last subscription of queue \"{}\" is still delivering its backlog; until it is "
+                                 "done, only a user who may send to the queue can subscribe it again",
+                                 stored->queue.name));
     }
     Subscription opened = command.subscription;
     opened.id = stored != nullptr ? stored->id : SubscriptionId(next.value);

@@ -114,10 +114,9 @@ struct QueueData {
     MessageSeq first_current(ClusterTime now) const;
     bool is_in_batch(MessageSeq seq) const;
     const Backlog* backlog_of(SubscriptionId id) const { return extras ? extras->backlogs.find(id) : nullptr; }
-    // True for a topic that has messages to deliver, and is not paused.
-    bool has_deliveries() const {
-        return attributes.topic && counters.ready > 0 && (attributes.paused & receives_paused) == 0;
-    }
+    // A pause lets no batch begin, but one in flight is still finished.
+    bool delivers(const Backlog& backlog) const { return backlog.batch || (attributes.paused & receives_paused) == 0; }
+    bool has_deliveries() const;
     // Returns what counts for the totals of the group's queues.
     const Counters& counted() const {
         static constexpr Counters none;

@@ -15,6 +15,12 @@ BacklogStatus status_of(const QueueData& data, SubscriptionId subscription, cons
 
 }  // namespace
 
+bool QueueData::has_deliveries() const {
+    const auto* one = extras ? extras->backlogs.all().first() : nullptr;
+    while (one != nullptr && !delivers(one->value)) one = extras->backlogs.all().after(one->key);
+    return one != nullptr;
+}
+
 Transfers topic_transfers(const QueueData& data) {
     if (!data.extras) return {};
     const Backlogs& backlogs = data.extras->backlogs;
@@ -62,7 +68,7 @@ void QueueState::leave_backlog(ApplyContext& ctx, MessageSeq seq, SubscriptionId
 
 BeginReply QueueState::begin_delivery(ApplyContext& ctx, const BeginTransfer& command) {
     const Backlog* backlog = data_->backlog_of(command.subscription);
-    if (backlog == nullptr || backlog->batch || !command.target || !data_->has_deliveries()) return {};
+    if (backlog == nullptr || backlog->batch || !command.target || !data_->delivers(*backlog)) return {};
     const bool diverts = static_cast<bool>(command.diverts_through);
     const MessageSeq through = diverts && !PLANTED(discard_without_bound) ? command.diverts_through : no_message;
     // One message is enough to see whether an obstacle has gone.

@@ -23,13 +23,24 @@ TEST_F(Subscriptions, subscribing_again_changes_nothing_unless_a_named_field_dif
     const Subscription first = subscribe("jobs");
     ChangeSubscription again = make_subscribe("jobs");
     again.subscription.raw = false;
-    again.subscription.may_send = true;
     again.mask = ChangeSubscription::filter_bit;
     EXPECT_EQ(code(again), ErrorCode::ok);
     again.mask = ChangeSubscription::raw_bit;
     EXPECT_EQ(code(again), ErrorCode::already_exists);
     EXPECT_EQ(state.version, first.serial);
     EXPECT_EQ(subscriptions(), std::vector{first});
+}
+
+TEST_F(Subscriptions, subscribing_again_can_add_the_permission_to_send_but_not_take_it_from_a_backlog) {
+    ChangeSubscription without = make_subscribe("jobs");
+    without.subscription.may_send = false;
+    ChangeSubscription with = without;
+    with.subscription.may_send = true;
+    for (const ChangeSubscription& command : {without, with, without}) EXPECT_EQ(code(command), ErrorCode::ok);
+    EXPECT_TRUE(subscriptions().at(0).may_send);
+    EXPECT_EQ(code(step_on(Step::unsubscribe, subscriptions().at(0))), ErrorCode::ok);
+    EXPECT_EQ(code(without), ErrorCode::access_denied);
+    EXPECT_EQ(code(with), ErrorCode::ok);
 }
 
 TEST_F(Subscriptions, set_takes_only_the_named_fields) {

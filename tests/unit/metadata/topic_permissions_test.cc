@@ -58,7 +58,7 @@ struct TopicDelivery : testing::Test {
 
     bool delivers(std::vector<Statement> statements, bool diverts = false) {
         target.policies = QueuePolicies{.statements = std::move(statements)};
-        return may_deliver(topic_name("events"), subscription, target, diverts);
+        return may_deliver(topic_name("events"), subscription, target, diverts, ClusterTime{1'800'000'000'000});
     }
 
     const std::string sns{sns_principal};
@@ -117,7 +117,8 @@ TEST_F(TopicDelivery, conditions_see_the_topic_as_their_source) {
         {{"StringEquals", "aws:PrincipalAccount", {default_account}}, false},
         {{"NotIpAddress", "aws:SourceIp", {"10.0.0.0/8"}}, true},
         {{"StringLike", "aws:SourceArn", {"${aws:username}*"}}, std::nullopt},
-        {{"DateLessThan", "aws:CurrentTime", {"2099"}}, std::nullopt},
+        {{"DateLessThan", "aws:CurrentTime", {"2099-01-01T00:00:00Z"}}, true},
+        {{"DateGreaterThan", "aws:CurrentTime", {"2099-01-01T00:00:00Z"}}, false},
         {{"StringEquals", "aws:SourceVpce", {"vpce-1"}}, std::nullopt},
     };
     for (const auto& [condition, holds] : rows) {

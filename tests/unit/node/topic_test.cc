@@ -199,5 +199,26 @@ TEST_F(TopicsInUnreplicatedGroups, a_group_that_is_down_does_not_take_all_slots)
     }
 }
 
+TEST_F(TopicsInUnreplicatedGroups, a_topic_that_is_down_does_not_take_the_slots_of_its_queues) {
+    const GroupId group = succeed("orders", wire::QueueStatusRequest{}).group;
+    for (int i = 0; i < 24; ++i) {
+        const std::string name = "q" + std::to_string(i);
+        if (create(name).group == group) subscribe(name);
+    }
+    std::string other;
+    for (int i = 0; i < 6 && other.empty(); ++i) {
+        const std::string name = "~t" + std::to_string(i);
+        if (succeed(name, wire::CreateQueueRequest{}).group != topic.group) other = name;
+    }
+    succeed(other, subscription_request(SubscriptionStep::subscribe, {.queue = {"", "orders"}}));
+    ASSERT_NE(group, topic.group);
+    publish("warms the cache");
+    world.run_for(Duration::seconds(1));
+    publish("stuck");
+    leading_machine(topic.group).kill();
+    succeed(other, send_request("healthy"));
+    EXPECT_EQ(take("orders", 1, 3000), Bodies{"healthy"});
+}
+
 }  // namespace
 }  // namespace quern::sim

@@ -65,6 +65,17 @@ TEST(Topic, begins_no_batch_while_its_deliveries_are_paused) {
     EXPECT_EQ(f.begin(billing), Numbers{1});
 }
 
+TEST(Topic, calls_a_courier_for_a_batch_in_flight_during_a_pause) {
+    TopicFixture f;
+    f.publish_to({billing, shipping});
+    f.begin(billing);
+    f.set_attributes(as_topic({.paused = receives_paused}));
+    EXPECT_EQ(f.group.courier_queues(), std::set{orders});
+    EXPECT_EQ(f.group.backlogs_to_deliver(orders), std::vector{billing});
+    f.end(billing, f.work(billing).batch, 0);
+    EXPECT_TRUE(f.group.courier_queues().empty());
+}
+
 TEST(Topic, is_no_queue) {
     TopicFixture f;
     f.publish_to({billing});

@@ -139,8 +139,10 @@ TEST_F(Routing, bounds_the_work_of_filters_on_a_request) {
     const Published slow("m", with_color(std::string(200'000, 'a')));
     const std::vector<queue::Route> found = routes({slow.entry(), slow.entry()});
     EXPECT_EQ(found.at(0).refusal.error, ErrorCode::ok);
-    EXPECT_EQ(found.at(1).refusal.error, ErrorCode::invalid_argument);
+    EXPECT_EQ(found.at(1).refusal.error, ErrorCode::overloaded);
     EXPECT_EQ(found.at(1).refusal.limit, filter_steps_max);
+    for (int i = 0; i < 15; ++i) subscribe(true, R"({"color": [{"wildcard": "*ab*"}]})");
+    EXPECT_EQ(refusal(slow), Refusal(ErrorCode::invalid_argument, filter_steps_max, -1));
 }
 
 }  // namespace

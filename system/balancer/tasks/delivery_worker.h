@@ -11,12 +11,12 @@
 
 namespace quern::balancer {
 
-class Deliveries;
+class DeliveryWorkers;
 
-class DeliveryCourier final : public BatchCarrier {
+class DeliveryWorker final : public BatchCarrier {
 public:
-    DeliveryCourier(const Context& context, Deliveries& owner, uint64_t number, QueueId topic,
-                    SubscriptionId subscription)
+    DeliveryWorker(const Context& context, DeliveryWorkers& owner, uint64_t number, QueueId topic,
+                   SubscriptionId subscription)
         : BatchCarrier(context, number, topic, subscription), owner_(owner) {}
 
     void start();
@@ -45,7 +45,7 @@ private:
     void note_obstacle(ErrorCode obstacle);
     void on_empty();
 
-    Deliveries& owner_;
+    DeliveryWorkers& owner_;
     std::optional<metadata::Subscription> subscription_;  // nothing: the topic's record lacks it
     queue::BeginTransfer next_batch_;                     // while it waits for a slot
     bool has_slot_ = false;

@@ -1,28 +1,29 @@
-#include "system/balancer/tasks/delivery_courier.h"
+#include "system/balancer/tasks/delivery_worker.h"
 
 #include <fmt/format.h>
 
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/routers.h"
-#include "system/balancer/tasks/deliveries.h"
+#include "system/balancer/tasks/delivery_workers.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/metadata/authorise.h"
 
 namespace quern::balancer {
 
-void DeliveryCourier::start() {
+void DeliveryWorker::start() {
     const metadata::QueueRecord* topic = nullptr;
     context_.catalogue.cache().find_queue(source_.record.id, context_.env.clock.now(), &topic);
     if (topic == nullptr || topic->id != source_.record.id) return read_source();
     take_topic(*topic, context_.catalogue.cache().version());
 }
 
-void DeliveryCourier::end() { owner_.on_end(source_.record.id, subscription_id_); }
+void DeliveryWorker::end() { owner_.on_end(source_.record.id, subscription_id_); }
 
 // A group may have refused a stale record of the topic or of the target.
-void DeliveryCourier::read_source() {
+void DeliveryWorker::read_source() {
     if (target_.record.id) context_.catalogue.forget_queue(target_.record.name);
     target_ = {};
+    looked_again_ = false;
     find(wire::FindQueueById{source_.record.id}, [this](const Known* topic) {
         if (topic == nullptr) return end();
         // Many clients may subscribe at once.
@@ -33,7 +34,7 @@ void DeliveryCourier::read_source() {
 }
 
 // Keeps only what it needs of the record, which may be large.
-void DeliveryCourier::take_topic(const metadata::QueueRecord& topic, CatalogueVersion as_of) {
+void DeliveryWorker::take_topic(const metadata::QueueRecord& topic, CatalogueVersion as_of) {
     metadata::QueueRecord& kept = source_.record;
     kept.name = topic.name;
     kept.group = topic.group;
@@ -47,7 +48,7 @@ void DeliveryCourier::take_topic(const metadata::QueueRecord& topic, CatalogueVe
     if (!begin_from_cache()) ask_for_work();
 }
 
-void DeliveryCourier::on_work(wire::TransferResponse& answer, ClusterTime now) {
+void DeliveryWorker::on_work(wire::TransferResponse& answer, ClusterTime now) {
     const bool has_batch = take_work(answer, now);
     if (!subscription_) return end();
     if (!has_batch) looked_again_ = false;
@@ -63,27 +64,28 @@ void DeliveryCourier::on_work(wire::TransferResponse& answer, ClusterTime now) {
 
 // --- choosing the target
 
-metadata::QueueName DeliveryCourier::target_name(bool diverts) const {
+metadata::QueueName DeliveryWorker::target_name(bool diverts) const {
     return diverts ? metadata::QueueName{source_.record.name.account, subscription_->dead_letter_queue}
                    : subscription_->queue;
 }
 
-ErrorCode DeliveryCourier::obstacle_of(const metadata::QueueRecord* target, bool diverts) const {
+ErrorCode DeliveryWorker::obstacle_of(const metadata::QueueRecord* target, bool diverts) const {
     if (target == nullptr) return ErrorCode::queue_does_not_exist;
-    const bool is_allowed = target->name == target_name(diverts) &&
-                            metadata::may_deliver(source_.record.name, *subscription_, *target, diverts);
+    const bool is_allowed =
+        target->name == target_name(diverts) &&
+        metadata::may_deliver(source_.record.name, *subscription_, *target, diverts, context_.catalogue.time_of_day());
     if (!is_allowed) return ErrorCode::access_denied;
     return (target->attributes.paused & sends_paused) != 0 ? ErrorCode::queue_paused : ErrorCode::ok;
 }
 
-void DeliveryCourier::read_target(bool diverts, Found found) {
+void DeliveryWorker::read_target(bool diverts, Found found) {
     find(wire::FindQueue{target_name(diverts)}, [this, found = std::move(found)](const Known* target) mutable {
         if (target != nullptr) context_.catalogue.learned_queue(target->record, target->as_of);
         found(target);
     });
 }
 
-bool DeliveryCourier::begin_from_cache() {
+bool DeliveryWorker::begin_from_cache() {
     if (!subscription_ || (source_.record.attributes.paused & receives_paused) != 0) return false;
     const metadata::QueueRecord* target = nullptr;
     context_.catalogue.cache().find_queue(subscription_->queue, context_.env.clock.now(), &target);
@@ -93,7 +95,7 @@ bool DeliveryCourier::begin_from_cache() {
 }
 
 // The response that showed the backlog came before this read.
-void DeliveryCourier::check_queue() {
+void DeliveryWorker::check_queue() {
     read_target(false, [this, through = work_.backlog.last](const Known* target) {
         const ErrorCode obstacle = obstacle_of(target == nullptr ? nullptr : &target->record, false);
         if (obstacle == ErrorCode::ok) return begin(*target, {});
@@ -104,7 +106,7 @@ void DeliveryCourier::check_queue() {
     });
 }
 
-void DeliveryCourier::divert(MessageSeq through, ErrorCode cause) {
+void DeliveryWorker::divert(MessageSeq through, ErrorCode cause) {
     read_target(true, [this, through, cause](const Known* target) {
         const bool is_usable = obstacle_of(target == nullptr ? nullptr : &target->record, true) == ErrorCode::ok;
         is_usable ? begin(*target, through) : note_obstacle(cause);
@@ -112,14 +114,14 @@ void DeliveryCourier::divert(MessageSeq through, ErrorCode cause) {
 }
 
 // An obstacle that the topic knows already costs no log entry.
-void DeliveryCourier::note_obstacle(ErrorCode obstacle) {
+void DeliveryWorker::note_obstacle(ErrorCode obstacle) {
     on_obstacle(obstacle);
     context_.env.metrics.counter("balancer_batches_held_up_total").add();
     if (obstacle == work_.obstacle) return end();
     tell_source(queue::EndTransfer{.obstacle = obstacle, .subscription = subscription_id_});
 }
 
-void DeliveryCourier::on_obstacle(ErrorCode obstacle) {
+void DeliveryWorker::on_obstacle(ErrorCode obstacle) {
     is_held_ = true;
     if (obstacle == work_.obstacle) return;
     context_.env.log.write(
@@ -130,24 +132,25 @@ void DeliveryCourier::on_obstacle(ErrorCode obstacle) {
 
 // --- one batch
 
-void DeliveryCourier::begin(const Known& target, MessageSeq diverts_through) {
+void DeliveryWorker::begin(const Known& target, MessageSeq diverts_through) {
     target_ = target;
     take_slot({.target = target.record.id, .subscription = subscription_id_, .diverts_through = diverts_through});
 }
 
-void DeliveryCourier::take_slot(const queue::BeginTransfer& then) {
+void DeliveryWorker::take_slot(const queue::BeginTransfer& then) {
     next_batch_ = then;
-    has_slot_ ? on_slot() : owner_.await_slot(source_.record.id, subscription_id_, target_.record.group);
+    has_slot_ ? on_slot()
+              : owner_.await_slot(source_.record.id, subscription_id_, {source_.record.group, target_.record.group});
 }
 
 // If a batch is in flight, the topic shows that one instead of beginning another.
-void DeliveryCourier::on_slot() {
+void DeliveryWorker::on_slot() {
     has_slot_ = true;
     tell_source(next_batch_);
 }
 
 // Only the batch's target can say what became of it, whatever has happened to the subscription since.
-void DeliveryCourier::resume_batch() {
+void DeliveryWorker::resume_batch() {
     if (!batch_.empty()) return admit();
     if (std::exchange(looked_again_, true)) return give_up_batch(ErrorCode::corrupt);
     find(wire::FindQueueById{work_.target}, [this](const Known* target) {
@@ -157,7 +160,7 @@ void DeliveryCourier::resume_batch() {
     });
 }
 
-void DeliveryCourier::offer_batch() {
+void DeliveryWorker::offer_batch() {
     const ErrorCode obstacle = obstacle_of(&target_.record, work_.diverts);
     if (obstacle != ErrorCode::ok && !batch_.empty()) return give_up_batch(obstacle);
     queue::AdmitTransfer admission{.source = QueueId(subscription_id_.value),
@@ -186,14 +189,14 @@ void DeliveryCourier::offer_batch() {
     offer(std::move(admission));
 }
 
-void DeliveryCourier::on_failure(const Known& queue) {
+void DeliveryWorker::on_failure(const Known& queue) {
     if (!PLANTED(diversion_in_doubt) || &queue != &target_ || subscription_->dead_letter_queue.empty()) return end();
     is_in_doubt_ = true;
     end_batch();
 }
 
 // The group has the record in which the subscription is closing, so its backlog stays empty.
-void DeliveryCourier::on_empty() {
+void DeliveryWorker::on_empty() {
     if (hurried_) return ask_for_work();
     if (!subscription_->closed_at) return end();
     metadata::Command command;
