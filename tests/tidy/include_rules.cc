@@ -78,6 +78,13 @@ const std::vector<Room>& system_rooms() {
          {"system/base", "system/io", "system/wire", "system/link"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES, "system/queue/explain.h"},
          {}},
+    };
+    return table;
+}
+
+// The programs, and the libraries that only they use.
+const std::vector<Room>& program_rooms() {
+    static const std::vector<Room> table = {
         {"system/sdk",
          {"system/base", "system/io", "system/os", "system/wire", "system/client"},
          {QUERN_QUEUE_TYPES, QUERN_METADATA_TYPES},
@@ -381,8 +388,8 @@ bool any_begins(std::string_view path, const List& beginnings) {
 
 const Room* room_of(std::string_view path) {
     for (const std::vector<Room>* rooms :
-         {&system_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(), &real_node_rooms(),
-          &consumer_test_rooms(), &benchmark_rooms(), &run_layers()}) {
+         {&system_rooms(), &program_rooms(), &door_rooms(), &storage_role_rooms(), &test_bed_rooms(),
+          &real_node_rooms(), &consumer_test_rooms(), &benchmark_rooms(), &run_layers()}) {
         for (const Room& room : *rooms) {
             if (below(path, room.folder)) return &room;
         }

@@ -243,6 +243,16 @@ TEST(BackupOfTopics, backup_send_and_a_cluster_below_the_level_refuse_before_the
               0);
 }
 
+TEST(BackupOfTopics, a_cluster_below_the_level_refuses_a_grant_for_a_topic_before_it_writes) {
+    WithTopic old;
+    ASSERT_EQ(old.code("", wire::CreateUserRequest{"shop", ""}), ErrorCode::ok);
+    ASSERT_EQ(old.code("", wire::GrantRequest{"shop", {metadata::Effect::allow, metadata::queue_actions, "~news$"}}),
+              ErrorCode::ok);
+    old.back_up();
+    Place fresh({.storage_nodes = 1, .first_level = lossless_level});
+    EXPECT_TRUE(fresh.restore_from(old.store, true).error().detail.starts_with("the backup has topics"));
+}
+
 TEST(BackupOfTopics, verify_refuses_a_recipient_that_is_no_subscription) {
     WithTopic old;
     old.make_topic();
