@@ -80,7 +80,11 @@ wire::ChangeSubscriptionRequest subscription_change(metadata::ChangeSubscription
 const metadata::Subscription* find_subscription(const metadata::QueueRecord& topic, const metadata::QueueName& queue) {
     const metadata::QueueName full{queue.account.empty() ? topic.name.account : queue.account, queue.name};
     const std::vector<metadata::Subscription>& all = topic.policies->subscriptions;
-    const auto found = std::ranges::find(all, full, &metadata::Subscription::queue);
+    // A queue in the cluster's own region is stored without that.
+    const auto found = std::ranges::find_if(all, [&](const metadata::Subscription& one) {
+        const bool names_own_region = !topic.name.has_region() && full.account == one.region + ':' + one.queue.account;
+        return one.queue.name == full.name && (one.queue.account == full.account || names_own_region);
+    });
     return found == all.end() ? nullptr : &*found;
 }
 

@@ -7,7 +7,9 @@ std::optional<http::Response> emulator_page(std::string_view path) {
     const auto page = [](const char* text) { return http::Response{200, "application/json", {}, text}; };
     if (path.ends_with('/')) path.remove_suffix(1);
     if (path == "/_localstack/health" || path == "/health") {
-        return page(R"({"services": {"sns": "running", "sqs": "running", "sts": "running"}, )"
+        // Scripts wait for "running", for "available", or for the "alive" of a node that is no emulator.
+        return page(R"({"status": "alive", "services": {"sns": "running", "sqs": "running", "sts": "running"}, )"
+                    R"("installed": {"sns": "available", "sqs": "available"}, )"
                     R"("features": {"initScripts": "initialized"}})");
     }
     if (path == "/_localstack/init")

@@ -70,6 +70,15 @@ Fault translated(const Error& error) {
     if (error.outcome == Outcome::unknown) return reworded(std::move(fault));
     if (error.code == ErrorCode::message_too_large) return invalid("Message too long", error.code);
     if (error.code == ErrorCode::queue_full) fault.kind = FaultKind::request_throttled;
+    // The usual advice for these is about queues.
+    if (error.code == ErrorCode::queue_paused)
+        fault.message = "The topic is paused; resume it with `quern topic resume`.";
+    if (error.code == ErrorCode::over_limit) fault.message = printable(error.detail, 1000);
+    constexpr std::string_view of_queue = "the queue's";
+    for (size_t at = 0;
+         error.code == ErrorCode::access_denied && (at = fault.message.find(of_queue, at)) != std::string::npos;) {
+        fault.message.replace(at, of_queue.size(), "the topic's");
+    }
     if (error.code == ErrorCode::invalid_argument && error.limit < 0) fault.message = printable(error.detail, 1000);
     return reworded(std::move(fault));
 }

@@ -6,6 +6,7 @@
 
 #include "system/base/byte_runs.h"
 #include "system/sqs/json_reader.h"
+#include "system/topic/value_set.h"
 
 // These come after json_reader.h, which must be the first to include the library.
 #include <rapidjson/error/en.h>
@@ -52,6 +53,36 @@ private:
     std::string_view key_;
 };
 
+// True if the text begins with a \u escape for a surrogate whose second digit is one of `digits`.
+bool starts_with_surrogate(std::string_view text, std::string_view digits) {
+    return text.size() >= 6 && (text.starts_with("\\ud") || text.starts_with("\\uD")) &&
+           digits.find(text[3]) != std::string_view::npos;
+}
+
+// The reader refuses two things that JSON allows: half of a surrogate pair, as in text that was cut inside an emoji, and
+// a number beyond the range of a double. This replaces both by what filters take for the same.
+std::string within_readers_range(std::string_view text) {
+    constexpr size_t short_number_bytes = 4;
+    std::string readable;
+    for (bool in_string = false; !text.empty();) {
+        size_t size = 1;
+        if (in_string && starts_with_surrogate(text, "89abAB") && !starts_with_surrogate(text.substr(6), "cdefCDEF")) {
+            readable += "\\ufffd";
+            text.remove_prefix(6);
+            continue;
+        }
+        if (in_string && text[0] == '\\') size = std::min<size_t>(2, text.size());
+        if (text[0] == '"') in_string = !in_string;
+        const bool is_number = !in_string && text[0] >= '0' && text[0] <= '9';
+        if (is_number) size = std::min(text.find_first_not_of("0123456789.eE+-"), text.size());
+        const std::string_view token = text.substr(0, size);
+        readable +=
+            is_number && size > short_number_bytes ? fmt::format("{}e-5", to_decimal(token)) : std::string(token);
+        text.remove_prefix(size);
+    }
+    return readable;
+}
+
 }  // namespace
 
 std::vector<const JsonNode*> JsonNode::children() const {
@@ -66,13 +97,21 @@ Result<JsonTree> JsonTree::parse(std::string_view text) {
         return fail(ErrorCode::invalid_argument, "It is not UTF-8 text.");
     }
     JsonTree tree;
-    tree.text_.resize(text.size() + 1);
-    text.copy(tree.text_.data(), text.size());
-    constexpr unsigned flags =
-        rapidjson::kParseInsituFlag | rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
-    rapidjson::InsituStringStream stream(tree.text_.data());
-    TreeBuilder builder(tree.nodes_);
-    const rapidjson::ParseResult result = rapidjson::Reader().Parse<flags>(stream, builder);
+    const auto read = [&tree](std::string_view json) {
+        tree.nodes_.clear();
+        tree.text_.assign(json.size() + 1, '\0');
+        json.copy(tree.text_.data(), json.size());
+        constexpr unsigned flags =
+            rapidjson::kParseInsituFlag | rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
+        rapidjson::InsituStringStream stream(tree.text_.data());
+        TreeBuilder builder(tree.nodes_);
+        return rapidjson::Reader().Parse<flags>(stream, builder);
+    };
+    rapidjson::ParseResult result = read(text);
+    if (result.Code() == rapidjson::kParseErrorStringUnicodeSurrogateInvalid ||
+        result.Code() == rapidjson::kParseErrorNumberTooBig) {
+        result = read(within_readers_range(text));
+    }
     if (result.IsError()) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("At byte {}: {}", result.Offset(), rapidjson::GetParseError_En(result.Code())));

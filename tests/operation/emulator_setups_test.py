@@ -19,7 +19,8 @@ class Setups(emulator_test.EmulatorTest):
         _, started = self.start("--queues", "queues.toml")
         endpoint, sqs = started["endpoint"], client(started["endpoint"])
         for path in "/_localstack/health", "/health":
-            self.assertIn('"sns": "running", "sqs": "running"', fetch(endpoint + path)[1])
+            for awaited in '"sns": "running", "sqs": "running"', '"sns": "available", "sqs": "available"', "alive":
+                self.assertIn(awaited, fetch(endpoint + path)[1])
         self.assertIs(json.loads(fetch(endpoint + "/_localstack/init/ready")[1])["completed"], True)
         self.assertIs(json.loads(fetch(endpoint + "/_localstack/init")[1])["completed"]["READY"], True)
 

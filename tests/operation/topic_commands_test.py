@@ -54,6 +54,20 @@ class Commands(SiteTest):
     def bodies(self, topic, queue):
         return [message["body"] for message in self.delivered(topic, queue)]
 
+    def test_a_new_filter_keeps_the_scope(self):
+        self.topic("scoped", queues=["scoped"])
+        self.quern("topic", "subscribe", "scoped", "scoped", "--filter", '{"n": [1]}', "--filter-scope", "body")
+        self.quern("topic", "subscribe", "scoped", "scoped", "--filter", '{"n": [2]}')
+        for body in '{"n": 1}', '{"n": 2}':
+            self.quern("publish", "scoped", body)
+        self.assertEqual(self.bodies("scoped", "scoped"), ['{"n": 2}'])
+
+    def test_show_names_the_queue_whose_messages_are_discarded(self):
+        self.topic("lossy", queues=["lossy"])
+        self.quern("queue", "delete", "lossy")
+        self.quern("publish", "lossy", "x")
+        until(lambda: "there is no queue lossy yet" in self.quern("topic", "show", "lossy").stderr, "it is named")
+
     def test_a_topic_moves_with_its_backlog(self):
         self.topic("moved", queues=["moved"])
         self.quern("topic", "pause", "moved", "--deliveries")

@@ -10,12 +10,13 @@
 #include <vector>
 
 #include "system/balancer/tasks/delivery_worker.h"
+#include "system/base/telemetry/seldom_log.h"
 
 namespace quern::balancer {
 
 class DeliveryWorkers {
 public:
-    explicit DeliveryWorkers(const Context& context) : context_(context) {}
+    explicit DeliveryWorkers(const Context& context) : context_(context), warnings_(context.env.log) {}
 
     // Starts a worker from the loop, unless there are too many; the topic's leader will then call again. `ended` runs
     // from the loop when the worker has done what it can.
@@ -27,6 +28,7 @@ public:
     void await_slot(QueueId topic, SubscriptionId subscription, Path path);
     void give_back_slot(QueueId topic, SubscriptionId subscription);
     void on_end(QueueId topic, SubscriptionId subscription);
+    SeldomLog& warnings() { return warnings_; }
 
 private:
     using Key = std::pair<QueueId, SubscriptionId>;
@@ -45,6 +47,7 @@ private:
     bool grant_next_slot();
 
     const Context& context_;
+    SeldomLog warnings_;
     uint64_t number_ = 0;  // of all its workers, so that one may follow another at once; 0: not drawn yet
     std::map<Key, Running> workers_;
     std::deque<Key> starting_;

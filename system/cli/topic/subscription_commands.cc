@@ -53,20 +53,11 @@ struct SubscribeArguments {
         uint32_t mask = 0;
         if (raw || envelope) mask |= ChangeSubscription::raw_bit;
         if (no_filter || !filter.empty()) mask |= ChangeSubscription::filter_bit;
-        // A filter is written for one scope, so it never inherits that of an earlier one.
-        if (no_filter || !filter.empty()) mask |= ChangeSubscription::filter_scope_bit;
+        if (no_filter || !filter_scope.empty()) mask |= ChangeSubscription::filter_scope_bit;
         if (no_dead_letter_queue || !dead_letter_queue.empty()) mask |= ChangeSubscription::dead_letter_queue_bit;
         return client::subscription_change(step, std::move(wanted), mask);
     }
 };
-
-// A queue need not exist to be subscribed, so a mistyped name would lose messages unnoticed.
-void warn_if_missing(Session& session, const std::string& topic, const std::string& queue, const char* consequence) {
-    const std::string name = qualifier_of(queue).empty() ? qualifier_of(topic) + queue : queue;
-    const Result<wire::Response> status = session.ask(on_queue(name, wire::queue_record_request));
-    if (!status && status.error().code == ErrorCode::queue_does_not_exist)
-        fmt::print(stderr, "quern: warning: there is no queue {} yet; {}\n", name, consequence);
-}
 
 Result<int> subscribe_queue(const GlobalOptions& global, const SubscribeArguments& options) {
     Result<std::unique_ptr<Session>> opened = Session::open(global);
@@ -92,12 +83,7 @@ Result<int> subscribe_queue(const GlobalOptions& global, const SubscribeArgument
         fmt::print("queue {} {} subscribed to topic {}: {}\n", name.queue, differs ? "is now" : "is",
                    client::shown_name(name.topic), delivery_text(*subscription));
     }
-    const std::string& dead = subscription->dead_letter_queue;
-    warn_if_missing(
-        session, name.topic, name.queue,
-        dead.empty() ? "until then its messages are discarded" : "until then its messages go to the dead-letter queue");
-    if (!dead.empty())
-        warn_if_missing(session, name.topic, dead, "until then undeliverable messages wait in the topic");
+    warn_of_missing_queues(session, name.topic, response->record.name, *subscription);
     return 0;
 }
 
@@ -117,7 +103,9 @@ void add_topic_subscribe(CLI::App& group, Commands& commands) {
         command->add_option("--filter", options->filter, "an SNS filter policy; default: all messages")
             ->type_name("JSON")
             ->check(not_empty);
-    command->add_option("--filter-scope", options->filter_scope, "what the filter looks at, default attributes")
+    command
+        ->add_option("--filter-scope", options->filter_scope,
+                     "what the filter looks at; default: as before, or attributes")
         ->check(CLI::IsMember({"attributes", "body"}))
         ->needs(filter);
     command->add_flag("--no-filter", options->no_filter, "remove the filter")->excludes(filter);

@@ -111,6 +111,10 @@ void add_topic_show(CLI::App& group, Commands& commands) {
             fmt::print("{}\n", json::text_of(json::of_topic(status->record, &*status)));
         } else {
             print_topic(*status);
+            for (const metadata::Subscription& subscription : status->record.policies->subscriptions) {
+                if (status->transfers.discarded > 0)
+                    warn_of_missing_queues(**session, *topic, status->record.name, subscription);
+            }
         }
         return 0;
     });

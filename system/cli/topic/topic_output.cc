@@ -8,6 +8,7 @@
 #include "system/base/telemetry/log.h"
 #include "system/base/typed_words.h"
 #include "system/cli/output.h"
+#include "system/cli/queue/queue_reference.h"
 #include "system/json/topics.h"
 
 namespace quern::cli {
@@ -89,6 +90,22 @@ std::string delivery_text(const metadata::Subscription& subscription) {
     if (!subscription.dead_letter_queue.empty())
         text += ", with the dead-letter queue " + subscription.dead_letter_queue;
     return text;
+}
+
+void warn_of_missing_queues(Session& session, const std::string& typed, const metadata::QueueName& topic,
+                            const metadata::Subscription& subscription) {
+    const auto warn_if_missing = [&](const std::string& name, const char* consequence) {
+        const Result<wire::Response> status = session.ask(on_queue(name, wire::queue_record_request));
+        if (!status && status.error().code == ErrorCode::queue_does_not_exist)
+            fmt::print(stderr, "quern: warning: there is no queue {} yet; until then {}\n", name, consequence);
+    };
+    const metadata::QueueName& queue = subscription.queue;
+    const std::string& dead = subscription.dead_letter_queue;
+    // A queue of another account looks missing to whoever may not use it.
+    if (queue.is_of(metadata::without_region(topic.account)))
+        warn_if_missing(queue.account == topic.account ? qualifier_of(typed) + queue.name : queue.in_full(),
+                        dead.empty() ? "its messages are discarded" : "its messages go to the dead-letter queue");
+    if (!dead.empty()) warn_if_missing(qualifier_of(typed) + dead, "undeliverable messages wait in the topic");
 }
 
 }  // namespace quern::cli

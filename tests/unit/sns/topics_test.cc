@@ -80,6 +80,7 @@ TEST(SnsTopics, errors_of_the_cluster_get_the_codes_of_sns) {
               "404 ResourceNotFound: Resource does not exist");
     EXPECT_TRUE(says(refused("CreateTopic", "Name=t", Error(ErrorCode::over_limit)), "403 TopicLimitExceeded"));
     EXPECT_TRUE(says(refused("ListTopics", "", Error(ErrorCode::access_denied)), "403 AuthorizationError"));
+    EXPECT_EQ(refused("ListTopics", "", Error(ErrorCode::access_denied)).find("queue's"), std::string::npos);
     EXPECT_TRUE(says(refused("ListTopics", "", Error(ErrorCode::overloaded)), "429 Throttled"));
     EXPECT_TRUE(
         says(refused("DeleteTopic", on_topic(), Error(absent).with_outcome(Outcome::unknown)), "500 InternalError"));

@@ -170,6 +170,16 @@ TEST(Filter, fails_on_a_body_that_is_no_json_object) {
     }
 }
 
+TEST(Filter, reads_half_a_surrogate_pair_and_numbers_of_any_size) {
+    const std::string filter = R"({"k": ["\ud83d\ude00 1e999"], "n": [{"numeric": ["=", -12.25]}]})";
+    for (const std::string_view odd : {R"("\ud83d")", R"("\uD83D\n\"")", R"("\\ud83d\ud83dx")", "1e309", "-0.5E+400"}) {
+        EXPECT_TRUE(body_matches(filter, fmt::format(R"({{"x": {}, "k": "\ud83d\ude00 1e999", "n": -12.25}})", odd)))
+            << odd;
+    }
+    EXPECT_TRUE(body_matches(R"({"n": [{"numeric": [">", 1000]}]})", R"({"n": 1e309})"));
+    EXPECT_FALSE(body_matches(R"({"k": ["a"]})", R"({"k": "a", "x": "\ud83d)"));
+}
+
 TEST(Filter, takes_a_body_of_any_depth) {
     const size_t depth = 200'000;
     EXPECT_TRUE(
