@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "system/client/topics.h"
+
 namespace quern::testing {
 
 namespace {
@@ -11,6 +13,15 @@ constexpr Duration shortest_empty_poll = Duration::milliseconds(20);
 
 std::string group_of(const client::OutgoingMessage& message) {
     return std::string(queue::decode_label(message.content.span(), message.label_bytes).value_or(queue::Label{}).group);
+}
+
+// `target` is a queue, or a topic with its mark.
+consumer::EventKind sending_kind(const std::string& target) {
+    return client::names_topic(target) ? consumer::EventKind::publish : consumer::EventKind::send;
+}
+
+std::string sending_text(const consumer::Event& event) {
+    return (event.kind == consumer::EventKind::publish ? "publishes " : "sends ") + names_text(event.entries);
 }
 
 consumer::Event poll_of(const std::string& queue) {
@@ -97,15 +108,16 @@ void SimulatedEngine::ask(wire::Request request, Done<wire::Response> done) {
 consumer::EventEntry SimulatedEngine::name_outgoing(const std::string& queue, const client::OutgoingMessage& message) {
     const std::string_view body = message.content.text().substr(0, message.body_bytes);
     simulation_.timeline.hash(body);
-    if (life_.worker == 0) return {{queue, 0}, 0};
-    const consumer::MessageName name = simulation_.names.next_other(queue);
-    simulation_.names.expect(name, body);
+    const std::string target = client::shown_name(queue);
+    if (life_.worker == 0) return {{target, 0}, 0};
+    const consumer::MessageName name = simulation_.names.next_other(target);
+    if (!client::names_topic(queue)) simulation_.names.expect(name, body);
     simulation_.note_send(Duration::milliseconds(message.delay_ms));
     return {name, 0};
 }
 
 void SimulatedEngine::send(const std::string& queue, client::OutgoingMessage message, Done<queue::MessageId> done) {
-    const consumer::Event event{.kind = consumer::EventKind::send, .entries = {name_outgoing(queue, message)}};
+    const consumer::Event event{.kind = sending_kind(queue), .entries = {name_outgoing(queue, message)}};
     auto issue = [this, queue, message = std::move(message)](const std::optional<Injected>& injected,
                                                              Done<queue::MessageId> respond) mutable {
         const std::pair group(queue, group_of(message));
@@ -117,19 +129,19 @@ void SimulatedEngine::send(const std::string& queue, client::OutgoingMessage mes
         }
         respond(fail(injected->error));
     };
-    change(event, "sends " + names_text(event.entries), std::move(done), std::move(issue));
+    change(event, sending_text(event), std::move(done), std::move(issue));
 }
 
 void SimulatedEngine::send_batch(const std::string& queue, std::vector<client::OutgoingMessage> messages,
                                  Done<BatchSent> done) {
-    consumer::Event event{.kind = consumer::EventKind::send, .batch = true};
+    consumer::Event event{.kind = sending_kind(queue), .batch = true};
     for (const client::OutgoingMessage& message : messages) event.entries.push_back(name_outgoing(queue, message));
     auto issue = [this, queue, messages = std::move(messages)](const std::optional<Injected>& injected,
                                                                Done<BatchSent> respond) mutable {
         if (!injected) return engine_->send_batch(queue, std::move(messages), std::move(respond));
         send_part(queue, std::move(messages), *injected, std::move(respond));
     };
-    change(event, "sends " + names_text(event.entries), std::move(done), std::move(issue));
+    change(event, sending_text(event), std::move(done), std::move(issue));
 }
 
 // Sends the entries that the fault spares. In a FIFO queue, the later ones of the same group fail too.

@@ -57,6 +57,28 @@ protected:
     const std::string directory_ = ::testing::TempDir() + "quern-testing-" + std::to_string(getpid());
 };
 
+TEST_F(Exploration, an_ignored_error_of_a_publish_is_found_and_saved) {
+    const qt::Test announces = [](qt::Run& run) {
+        run.queue("orders");
+        run.queue("ledger");
+        quern::Client own;
+        run.check(own.create_topic("paid") && own.subscribe_queue("paid", "ledger"), "set up");
+        run.send("orders", "a");
+        run.workers(1, [] {
+            consume(
+                [](quern::Client& client, const quern::Message& order) { (void)client.publish("paid", order.body); });
+        });
+        run.drain();
+        const auto announced = own.receive("ledger");
+        run.check(announced && !announced->empty(), "announced");
+    };
+    qt::Options options = few_seeds(0);
+    options.directory = directory_;
+    const qt::Report found = qt::explore("announces", announces, options);
+    EXPECT_EQ(found.rules, std::vector<std::string>{"on publish paid/1 before: error attempts=all"}) << found;
+    EXPECT_EQ(qt::replay(found.file, announces).check, "announced");
+}
+
 TEST_F(Exploration, a_duplicate_charge_is_found_shrunk_saved_and_replayed) {
     qt::Options options = few_seeds(0);
     options.directory = directory_;
