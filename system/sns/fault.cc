@@ -73,7 +73,6 @@ Fault translated(const Error& error) {
     // The usual advice for these is about queues.
     if (error.code == ErrorCode::queue_paused)
         fault.message = "The topic is paused; resume it with `quern topic resume`.";
-    if (error.code == ErrorCode::over_limit) fault.message = printable(error.detail, 1000);
     constexpr std::string_view of_queue = "the queue's";
     for (size_t at = 0;
          error.code == ErrorCode::access_denied && (at = fault.message.find(of_queue, at)) != std::string::npos;) {

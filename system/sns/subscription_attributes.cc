@@ -88,7 +88,7 @@ Fault refusal_of_attributes(const Error& error, std::string_view topic, const Ch
     if (error.code == ErrorCode::already_exists)
         return invalid("Subscription already exists with different attributes", error.code);
     if (error.code == ErrorCode::over_limit)
-        return fault_with(codes::subscription_limit_exceeded, sqs::fault_of(error).message, error.code);
+        return fault_with(codes::subscription_limit_exceeded, error.detail, error.code);
     const std::string& dead_letters = change.subscription.dead_letter_queue;
     if (error.code == ErrorCode::invalid_argument && metadata::is_fifo_name(topic) && !dead_letters.empty() &&
         !metadata::is_fifo_name(dead_letters) && error.detail.find("FIFO") != std::string::npos) {
