@@ -72,7 +72,7 @@ Fault translated(const Error& error) {
     if (error.code == ErrorCode::queue_full) fault.kind = FaultKind::request_throttled;
     // The usual advice for these is about queues.
     if (error.code == ErrorCode::queue_paused)
-        fault.message = "The topic is paused; resume it with `quern topic resume`.";
+        fault.message = "The topic is paused (queue_paused); resume it with `quern topic resume`.";
     constexpr std::string_view of_queue = "the queue's";
     for (size_t at = 0;
          error.code == ErrorCode::access_denied && (at = fault.message.find(of_queue, at)) != std::string::npos;) {

@@ -102,7 +102,7 @@ void DeliveryWorker::check_queue() {
         if (obstacle == ErrorCode::queue_paused) return note_obstacle(obstacle);
         if (!subscription_->dead_letter_queue.empty()) return divert(through, obstacle);
         if (obstacle == ErrorCode::access_denied) return note_obstacle(obstacle);
-        warn_of(obstacle, "discards its messages");
+        log_failure(obstacle, "discards its messages");
         tell_source(queue::DiscardBacklog{subscription_id_, through});
     });
 }
@@ -111,17 +111,17 @@ void DeliveryWorker::divert(MessageSeq through, ErrorCode cause) {
     read_target(true, [this, through, cause](const Known* target) {
         const bool is_usable = obstacle_of(target == nullptr ? nullptr : &target->record, true) == ErrorCode::ok;
         if (!is_usable) return note_obstacle(cause);
-        warn_of(cause, "diverts its messages to the dead-letter queue");
+        log_failure(cause, "diverts its messages to the dead-letter queue");
         begin(*target, through);
     });
 }
 
-void DeliveryWorker::warn_of(ErrorCode cause, std::string_view consequence) {
-    owner_.warnings().write(context_.env.clock.now(), LogLevel::warning,
-                            {"balancer", "delivery_failed", {.queue = source_.record.id.value}},
-                            fmt::format("topic {} cannot deliver to queue {} ({}), and {}",
-                                        metadata::without_topic_mark(source_.record.name.name),
-                                        subscription_->queue.name, error_name(cause), consequence));
+void DeliveryWorker::log_failure(ErrorCode cause, std::string_view consequence) {
+    owner_.failure_log().write(context_.env.clock.now(), LogLevel::info,
+                               {"balancer", "delivery_failed", {.queue = source_.record.id.value}},
+                               fmt::format("topic {} cannot deliver to queue {} ({}), and {}",
+                                           metadata::without_topic_mark(source_.record.name.name),
+                                           subscription_->queue.name, error_name(cause), consequence));
 }
 
 // An obstacle that the topic knows already costs no log entry.

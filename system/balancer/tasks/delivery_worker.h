@@ -42,7 +42,7 @@ private:
     void resume_batch();
     void check_queue();
     void divert(MessageSeq through, ErrorCode cause);
-    void warn_of(ErrorCode cause, std::string_view consequence);
+    void log_failure(ErrorCode cause, std::string_view consequence);
     void note_obstacle(ErrorCode obstacle);
     void on_empty();
 

@@ -16,7 +16,7 @@ namespace quern::balancer {
 
 class DeliveryWorkers {
 public:
-    explicit DeliveryWorkers(const Context& context) : context_(context), warnings_(context.env.log) {}
+    explicit DeliveryWorkers(const Context& context) : context_(context), failure_log_(context.env.log) {}
 
     // Starts a worker from the loop, unless there are too many; the topic's leader will then call again. `ended` runs
     // from the loop when the worker has done what it can.
@@ -28,7 +28,7 @@ public:
     void await_slot(QueueId topic, SubscriptionId subscription, Path path);
     void give_back_slot(QueueId topic, SubscriptionId subscription);
     void on_end(QueueId topic, SubscriptionId subscription);
-    SeldomLog& warnings() { return warnings_; }
+    SeldomLog& failure_log() { return failure_log_; }
 
 private:
     using Key = std::pair<QueueId, SubscriptionId>;
@@ -47,7 +47,7 @@ private:
     bool grant_next_slot();
 
     const Context& context_;
-    SeldomLog warnings_;
+    SeldomLog failure_log_;
     uint64_t number_ = 0;  // of all its workers, so that one may follow another at once; 0: not drawn yet
     std::map<Key, Running> workers_;
     std::deque<Key> starting_;
