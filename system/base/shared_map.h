@@ -124,10 +124,10 @@ private:
         return found != nullptr || at == 0 ? found : edge(*node.children[at - 1], true);
     }
 
-    // Keys often come in ascending order. Then the leaf stays nearly full.
+    // Keys often come in ascending order, each perhaps several times. Then the leaf stays nearly full.
     static void split(Node& parent, size_t at, const Key& coming) {
         Node& left = parent.children[at].edit();
-        const bool ascends = left.is_leaf() && left.items.back().key < coming;
+        const bool ascends = left.is_leaf() && !(coming < left.items.back().key);
         Shared<Node> right(new Node);
         move_rest(left, ascends ? width - 1 : width / 2, right.edit());
         const auto place = static_cast<ptrdiff_t>(at + 1);

@@ -1,5 +1,7 @@
 #include "system/queue/snapshot/backlogs_codec.h"
 
+#include "system/queue/snapshot/group_image.h"
+
 namespace quern::queue {
 
 namespace {
@@ -8,7 +10,7 @@ constexpr uint8_t backlog_totals_part = first_backlogs_part;
 constexpr uint8_t backlog_blocks_part = first_backlogs_part + 1;
 constexpr uint8_t backlog_state_part = first_backlogs_part + 2;  // follows the blocks of its subscription
 
-constexpr size_t blocks_per_item = 128;
+constexpr size_t blocks_per_item = 512;
 
 void write_backlog_state(ByteWriter& out, const Backlog& backlog) {
     out.varint(static_cast<uint64_t>(backlog.obstacle));
@@ -52,8 +54,8 @@ bool BacklogsWriter::write_next(const Backlogs& backlogs, ByteWriter& out) {
     }
     for (size_t i = 0; block != nullptr && i < blocks_per_item; ++i, block = one->value.blocks.from(block_)) {
         out.varint(block->key);
-        out.u64(block->value.pending);
-        out.u64(block->value.raw);
+        out.u8(block->value.pending);
+        out.u8(block->value.raw);
         block_ = block->key + 1;
     }
     return true;
@@ -72,7 +74,7 @@ bool read_backlogs_item(ByteReader& in, uint8_t part, Backlogs& backlogs) {
     if (part != backlog_blocks_part || subscription.value > number_max) return false;
     while (in.ok() && in.left() > 0) {
         const uint64_t number = in.varint();
-        if (!backlogs.add(subscription, number, {in.u64(), in.u64()})) return false;
+        if (!backlogs.add(subscription, number, {in.u8(), in.u8()})) return false;
     }
     return true;
 }

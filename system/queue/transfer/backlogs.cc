@@ -9,7 +9,7 @@ namespace quern::queue {
 namespace {
 
 constexpr uint64_t block_of(MessageSeq seq) { return seq.value / Backlog::block_messages; }
-constexpr uint64_t block_bit_of(MessageSeq seq) { return uint64_t{1} << seq.value % Backlog::block_messages; }
+constexpr uint8_t block_bit_of(MessageSeq seq) { return uint8_t(1U << seq.value % Backlog::block_messages); }
 constexpr MessageSeq lowest_in(uint64_t block, uint64_t bits) {
     return MessageSeq(block * Backlog::block_messages + static_cast<uint64_t>(std::countr_zero(bits)));
 }
@@ -52,7 +52,8 @@ std::vector<Recipient> Backlogs::recipients_of(MessageSeq seq) const {
 }
 
 bool Backlogs::add(MessageSeq seq, Recipient recipient) {
-    return add(recipient.subscription, block_of(seq), {block_bit_of(seq), recipient.raw ? block_bit_of(seq) : 0});
+    return add(recipient.subscription, block_of(seq),
+               {block_bit_of(seq), recipient.raw ? block_bit_of(seq) : uint8_t{0}});
 }
 
 bool Backlogs::add(SubscriptionId subscription, uint64_t number, Backlog::Block added) {
@@ -81,7 +82,7 @@ bool Backlogs::remove(MessageSeq seq, SubscriptionId subscription) {
     Backlog& backlog = all_.edit(subscription);
     Backlog::Block& block = backlog.blocks.edit(block_of(seq));
     QUERN_ASSERT((block.pending & block_bit_of(seq)) != 0);
-    block.pending &= ~block_bit_of(seq);
+    block.pending ^= block_bit_of(seq);
     block.raw &= block.pending;
     if (block.pending == 0) {
         backlog.blocks.erase(block_of(seq));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <optional>
 #include <vector>
 
@@ -23,10 +24,20 @@ struct DeliveryBatch {
 };
 
 struct Backlog {
-    static constexpr uint64_t block_messages = 64;
+    // Blocks are small and have no padding, since a selective filter leaves only one message in each.
+    static constexpr uint64_t block_messages = 8;
     struct Block {
-        uint64_t pending = 0;  // never 0
-        uint64_t raw = 0;      // a subset
+        uint8_t pending = 0;  // never 0
+        uint8_t raw = 0;      // a subset
+    };
+    class BlockNumber {
+    public:
+        BlockNumber(uint64_t number) : bytes_(std::bit_cast<Bytes>(number)) {}  // NOLINT: is one
+        operator uint64_t() const { return std::bit_cast<uint64_t>(bytes_); }   // NOLINT: is one
+
+    private:
+        using Bytes = std::array<uint8_t, sizeof(uint64_t)>;
+        Bytes bytes_;
     };
 
     // Returns its first message from `from` on, or 0.
@@ -37,7 +48,7 @@ struct Backlog {
     bool is_in_batch(MessageSeq seq) const { return batch && seq <= batch->last && has(seq); }
     std::vector<MessageSeq> batch_messages() const;
 
-    SharedMap<uint64_t, Block> blocks;  // by sequence number / block_messages
+    SharedMap<BlockNumber, Block> blocks;  // by sequence number / block_messages
     uint64_t size = 0;
     std::optional<DeliveryBatch> batch;
     ErrorCode obstacle = ErrorCode::ok;
@@ -52,7 +63,7 @@ public:
     std::vector<Recipient> recipients_of(MessageSeq seq) const;
     uint64_t pending() const { return pending_; }
     // Returns its size in records of messages; see Usage.
-    uint64_t weight() const { return 4 * all_.size() + (blocks_ + 1) / 2 + counts_.size(); }
+    uint64_t weight() const { return 4 * all_.size() + (blocks_ + 2 * counts_.size() + 7) / 8; }
 
     // Returns false, and does nothing, if that recipient has the message already or the message has too many.
     bool add(MessageSeq seq, Recipient recipient);

@@ -142,8 +142,7 @@ TEST(Topic, takes_few_bytes_for_a_pending_delivery) {
     for (const auto& [subscriptions, spread] : {std::pair(1U, 1U), {10, 1}, {200, 1}, {200, 10}, {200, 200}}) {
         const size_t bytes = heap_for_deliveries(subscriptions, spread, spread == 1 ? 6400 : 64'000);
         std::cout << subscriptions << " subscriptions, each gets 1 in " << spread << ": " << bytes << " bytes\n";
-        // A block of 64 messages has the same size, however few of them a filter selects.
-        EXPECT_LE(bytes, spread <= 32 ? 16U : 48U);
+        EXPECT_LE(bytes, 16U);
     }
 }
 
