@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <bit>
+
 #include "system/balancer/catalogue_client.h"
 #include "system/balancer/routers.h"
 #include "system/balancer/tasks/delivery_workers.h"
@@ -9,6 +11,17 @@
 #include "system/metadata/authorise.h"
 
 namespace quern::balancer {
+
+namespace {
+
+constexpr uint64_t messages_without_pause = 64;  // so many are worth the commits of a batch
+
+// It doubles from 10 to 160 ms, so that up to 128 workers together begin at most 800 small batches a second.
+Duration delivery_interval(size_t workers) {
+    return Duration::milliseconds(10 * static_cast<int64_t>(std::bit_ceil(std::min<size_t>((workers + 7) / 8, 16))));
+}
+
+}  // namespace
 
 void DeliveryWorker::start() {
     const metadata::QueueRecord* topic = nullptr;
@@ -49,17 +62,30 @@ void DeliveryWorker::take_topic(const metadata::QueueRecord& topic, CatalogueVer
 }
 
 void DeliveryWorker::on_work(wire::TransferResponse& answer, ClusterTime now) {
+    const bool has_caught_up = work_.batch != 0 && work_.raw.size() == work_.backlog.messages;
     const bool has_batch = take_work(answer, now);
     if (!subscription_) return end();
     if (!has_batch) looked_again_ = false;
     const bool is_paused = (source_.record.attributes.paused & receives_paused) != 0;
     if (has_batch) return resume_batch();
     if (std::exchange(has_slot_, false)) owner_.give_back_slot(source_.record.id, subscription_id_);
+    const bool may_pause = has_caught_up && !is_held_ && !context_.options.publish_waits;
+    if (may_pause && work_.backlog.messages < messages_without_pause) return pause();
     if (work_.backlog.messages == 0) return on_empty();
     if (is_held_ || is_paused) return end();
     if (PLANTED(diversion_in_doubt) && std::exchange(is_in_doubt_, false))
         return divert(work_.backlog.last, ErrorCode::queue_does_not_exist);
     if (!begin_from_cache()) check_queue();
+}
+
+// A batch costs three commits, which slow down publishes. So a steady flow is collected into fewer batches. All workers
+// of a balancer continue at the same instants, and share their commits.
+void DeliveryWorker::pause() {
+    const int64_t interval_ns = delivery_interval(owner_.count()).ns;
+    pause_.start(Instant{(context_.env.clock.now().ns / interval_ns + 1) * interval_ns}, [this] {
+        if (work_.backlog.messages == 0 && !hurried_) return on_empty();
+        if (!begin_from_cache()) ask_for_work();
+    });
 }
 
 // --- choosing the target

@@ -1,13 +1,14 @@
 // Delivers the backlog of one subscription of a topic (queue/transfer/deliveries.cc), until it is empty or meets an
 // obstacle. Like a Courier it remembers nothing that a crash could lose, and after a failure the leader calls another.
 //
-//   choose the target → take a slot → begin → admit at the target → end → the next batch
+//   choose the target → take a slot → begin → admit at the target → end → pause, if it has caught up → the next batch
 //
 // While all goes well it takes both records from the cache, and the groups' versions fence them. A verdict against the
 // queue cannot be taken back, so it rests on a read of the catalogue, and covers only what was pending before that read.
 #pragma once
 
 #include "system/balancer/tasks/batch_carrier.h"
+#include "system/io/timers.h"
 
 namespace quern::balancer {
 
@@ -17,7 +18,7 @@ class DeliveryWorker final : public BatchCarrier {
 public:
     DeliveryWorker(const Context& context, DeliveryWorkers& owner, uint64_t number, QueueId topic,
                    SubscriptionId subscription)
-        : BatchCarrier(context, number, topic, subscription), owner_(owner) {}
+        : BatchCarrier(context, number, topic, subscription), owner_(owner), pause_(context.env.timers) {}
 
     void start();
     // Notes that there is new work, which what it has seen so far may not show.
@@ -44,11 +45,13 @@ private:
     void divert(MessageSeq through, ErrorCode cause);
     void log_failure(ErrorCode cause, std::string_view consequence);
     void note_obstacle(ErrorCode obstacle);
+    void pause();
     void on_empty();
 
     DeliveryWorkers& owner_;
     std::optional<metadata::Subscription> subscription_;  // nothing: the topic's record lacks it
     queue::BeginTransfer next_batch_;                     // while it waits for a slot
+    OwnedTimer pause_;
     bool has_slot_ = false;
     bool is_held_ = false;      // it has met an obstacle, and ends once the topic has noted that
     bool is_in_doubt_ = false;  // only for a planted bug

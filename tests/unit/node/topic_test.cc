@@ -43,6 +43,11 @@ struct Topics : ClusterFixture {
     wire::QueueStatusResponse status() {
         return std::get<wire::QueueStatusResponse>(succeed("~orders", wire::QueueStatusRequest{}).body);
     }
+    uint64_t counted(const char* metric) {
+        uint64_t count = 0;
+        for (Machine* machine : cluster.balancer_machines()) count += machine->env().metrics.counter(metric).value;
+        return count;
+    }
     // Receives and deletes until `count` messages have come, or none comes for a while.
     Bodies take(const std::string& queue, size_t count, int64_t wait_ms = 10'000) {
         Bodies bodies;
@@ -156,20 +161,25 @@ TEST_F(Topics, steady_deliveries_need_no_catalogue) {
     subscribe("orders");
     publish("warms the cache");
     take("orders", 1);
-    const auto fetches = [this] {
-        uint64_t count = 0;
-        for (Machine* machine : cluster.balancer_machines())
-            count += machine->env().metrics.counter("balancer_catalogue_reads_total").value;
-        return count;
-    };
-    const uint64_t before = fetches();
+    const uint64_t before = counted("balancer_catalogue_reads_total");
     EXPECT_GT(before, 0U);
     for (int i = 0; i < 100; ++i) {
         publish("steady");
         world.run_for(Duration::milliseconds(i));
     }
     EXPECT_EQ(take("orders", 100).size(), 100U);
-    EXPECT_EQ(fetches(), before);
+    EXPECT_EQ(counted("balancer_catalogue_reads_total"), before);
+}
+
+TEST_F(Topics, a_steady_flow_is_delivered_in_few_batches) {
+    subscribe("orders");
+    publish("warms the cache");
+    take("orders", 1);
+    const SimTime begun = world.now();
+    for (int i = 0; i < 90; ++i) publish("steady");
+    const Duration length = world.now() - begun;
+    EXPECT_EQ(take("orders", 90).size(), 90U);
+    EXPECT_LE(counted("balancer_batches_moved_total"), length.ns / Duration::milliseconds(10).ns + 4);
 }
 
 struct TopicsInUnreplicatedGroups : Topics {
