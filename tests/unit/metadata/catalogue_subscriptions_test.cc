@@ -57,6 +57,17 @@ TEST_F(Subscriptions, set_takes_only_the_named_fields) {
     EXPECT_EQ(code(step_on(Step::set, given, 16)), ErrorCode::invalid_attribute);
 }
 
+TEST_F(Subscriptions, another_dead_letter_queue_does_not_inherit_the_permission_to_send) {
+    ChangeSubscription change = make_subscribe("jobs");
+    change.subscription.dead_letter_queue = "dead";
+    change.subscription.may_send_dead_letters = true;
+    ASSERT_EQ(code(change), ErrorCode::ok);
+    ASSERT_TRUE(subscriptions().at(0).may_send_dead_letters);
+    const Subscription given{.queue = queue_name("jobs"), .dead_letter_queue = "other", .may_send_dead_letters = false};
+    ASSERT_EQ(code(step_on(Step::set, given, ChangeSubscription::dead_letter_queue_bit)), ErrorCode::ok);
+    EXPECT_FALSE(subscriptions().at(0).may_send_dead_letters);
+}
+
 TEST_F(Subscriptions, without_a_serial_the_queue_names_it) {
     subscribe("first");
     subscribe("second");

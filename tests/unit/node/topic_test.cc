@@ -111,6 +111,21 @@ TEST_F(Topics, a_missing_queue_diverts_waits_or_discards) {
     EXPECT_EQ(take("waiting", 1), Bodies{"letter"});
 }
 
+TEST_F(Topics, a_dead_letter_queue_needs_a_permission_of_its_own) {
+    const auto key = std::get<wire::CreateUserResponse>(succeed("", wire::CreateUserRequest{"ann", ""}).body);
+    for (const char* name : {"~orders$", "missing$"})
+        succeed("", wire::GrantRequest{"ann", {metadata::Effect::allow, metadata::queue_actions, name}});
+    DirectClient ann(world, "ann", cluster.client_endpoints()[0], key.key_id, key.secret);
+    ASSERT_TRUE(ann.connect());
+    const metadata::Subscription subscription{.queue = {"", "missing"}, .dead_letter_queue = "orders"};
+    ASSERT_EQ(ann.call("~orders", subscription_request(SubscriptionStep::subscribe, subscription)).value().error.code,
+              ErrorCode::ok);
+    publish("letter");
+    EXPECT_EQ(take("orders", 1), Bodies{});
+    subscribe("missing", "orders");
+    EXPECT_EQ(take("orders", 1), Bodies{"letter"});
+}
+
 TEST_F(Topics, a_queue_that_is_created_again_gets_the_next_messages) {
     subscribe("orders");
     publish("old");
