@@ -9,12 +9,15 @@
 #include "system/balancer/tasks/delivery_workers.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/metadata/authorise.h"
+#include "system/metadata/validate.h"
 
 namespace quern::balancer {
 
 namespace {
 
 constexpr uint64_t messages_without_pause = 64;  // so many are worth the commits of a batch
+constexpr Duration first_retry_when_full = Duration::milliseconds(5);
+constexpr Duration last_retry_when_full = Duration::milliseconds(640);
 
 // It doubles from 10 to 160 ms, so that up to 128 workers together begin at most 800 small batches a second.
 Duration delivery_interval(size_t workers) {
@@ -69,9 +72,12 @@ void DeliveryWorker::on_work(wire::TransferResponse& answer, ClusterTime now) {
     const bool is_paused = (source_.record.attributes.paused & receives_paused) != 0;
     if (has_batch) return resume_batch();
     if (std::exchange(has_slot_, false)) owner_.give_back_slot(source_.record.id, subscription_id_);
-    const bool may_pause = has_caught_up && !is_held_ && !context_.options.publish_waits;
-    if (may_pause && work_.backlog.messages < messages_without_pause) return pause();
+    // What has collected during a pause could overflow a queue whose consumers keep up.
+    const bool may_pause = has_caught_up && !is_held_ && !context_.options.publish_waits &&
+                           !metadata::has_size_limit(target_.record.attributes);
+    if (may_pause && work_.backlog.messages < messages_without_pause) return pause(next_interval());
     if (work_.backlog.messages == 0) return on_empty();
+    if (is_held_ && retry_after_ > Duration::zero()) return pause(context_.env.clock.now() + retry_after_);
     if (is_held_ || is_paused) return end();
     if (PLANTED(diversion_in_doubt) && std::exchange(is_in_doubt_, false))
         return divert(work_.backlog.last, ErrorCode::queue_does_not_exist);
@@ -80,9 +86,14 @@ void DeliveryWorker::on_work(wire::TransferResponse& answer, ClusterTime now) {
 
 // A batch costs three commits, which slow down publishes. So a steady flow is collected into fewer batches. All workers
 // of a balancer continue at the same instants, and share their commits.
-void DeliveryWorker::pause() {
+Instant DeliveryWorker::next_interval() const {
     const int64_t interval_ns = delivery_interval(owner_.count()).ns;
-    pause_.start(Instant{(context_.env.clock.now().ns / interval_ns + 1) * interval_ns}, [this] {
+    return {(context_.env.clock.now().ns / interval_ns + 1) * interval_ns};
+}
+
+void DeliveryWorker::pause(Instant until) {
+    is_held_ = false;
+    pause_.start(until, [this] {
         if (work_.backlog.messages == 0 && !hurried_) return on_empty();
         if (!begin_from_cache()) ask_for_work();
     });
@@ -158,9 +169,14 @@ void DeliveryWorker::note_obstacle(ErrorCode obstacle) {
     tell_source(queue::EndTransfer{.obstacle = obstacle, .subscription = subscription_id_});
 }
 
+// A queue that has only just become full may have consumers that keep up, so it is tried again with backoff.
 void DeliveryWorker::on_obstacle(ErrorCode obstacle) {
     is_held_ = true;
-    if (obstacle == work_.obstacle) return;
+    const bool is_new = obstacle != work_.obstacle;
+    const Duration waited = std::exchange(retry_after_, {});
+    if (obstacle == ErrorCode::queue_full && (is_new || waited < last_retry_when_full))
+        retry_after_ = is_new ? first_retry_when_full : waited * 2;
+    if (retry_after_ > Duration::zero() || (!is_new && waited == Duration::zero())) return;
     context_.env.log.write(
         LogLevel::info, {"balancer", "delivery_held_up", {.queue = source_.record.id.value}},
         fmt::format("topic {} cannot deliver to queue {}: {}", metadata::without_topic_mark(source_.record.name.name),
@@ -214,8 +230,13 @@ void DeliveryWorker::offer_batch() {
     std::vector<topic::Copy> copies;
     copies.reserve(batch_.size());
     size_t bytes = 0;
-    // Envelopes may be several times as large as their messages. The rest goes with the next batch.
-    for (size_t i = 0; i < std::min(batch_.size(), work_.raw.size()) && bytes < limits::message_bytes_max; ++i) {
+    // Envelopes may be several times as large as their messages, and more than the queue holds would be logged in vain.
+    // The rest goes with the next batch.
+    const QueueAttributes& room = target_.record.attributes;
+    const auto within = [](uint64_t most, uint64_t limit) { return limit == 0 ? most : std::min(most, limit); };
+    const size_t count_max = within(std::min(batch_.size(), work_.raw.size()), room.queue_messages_max);
+    const size_t bytes_max = within(limits::message_bytes_max, room.queue_bytes_max);
+    for (size_t i = 0; i < count_max && bytes < bytes_max; ++i) {
         const topic::Copy& copy =
             copies.emplace_back(topic::copy_for(sender, batch_[i], work_.raw[i] != 0, to_fifo_queue));
         bytes += copy.content.size();

@@ -45,15 +45,17 @@ private:
     void divert(MessageSeq through, ErrorCode cause);
     void log_failure(ErrorCode cause, std::string_view consequence);
     void note_obstacle(ErrorCode obstacle);
-    void pause();
+    Instant next_interval() const;
+    void pause(Instant until);
     void on_empty();
 
     DeliveryWorkers& owner_;
     std::optional<metadata::Subscription> subscription_;  // nothing: the topic's record lacks it
     queue::BeginTransfer next_batch_;                     // while it waits for a slot
     OwnedTimer pause_;
+    Duration retry_after_;  // while it is held; zero: it leaves the next attempt to another worker
     bool has_slot_ = false;
-    bool is_held_ = false;      // it has met an obstacle, and ends once the topic has noted that
+    bool is_held_ = false;      // it has met an obstacle, and pauses or ends once the topic has noted that
     bool is_in_doubt_ = false;  // only for a planted bug
 };
 

@@ -8,6 +8,8 @@ namespace quern::queue {
 
 namespace {
 
+static_assert(limits::subscriptions_max <= UINT8_MAX, "a message counts its recipients in a byte");
+
 constexpr uint64_t block_of(MessageSeq seq) { return seq.value / Backlog::block_messages; }
 constexpr uint8_t block_bit_of(MessageSeq seq) { return uint8_t(1U << seq.value % Backlog::block_messages); }
 constexpr MessageSeq lowest_in(uint64_t block, uint64_t bits) {

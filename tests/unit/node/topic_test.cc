@@ -197,6 +197,39 @@ TEST_F(Topics, a_steady_flow_is_delivered_in_few_batches) {
     EXPECT_LE(counted("balancer_batches_moved_total"), length.ns / Duration::milliseconds(10).ns + 4);
 }
 
+TEST_F(Topics, a_small_queue_gets_a_backlog_as_fast_as_it_is_consumed) {
+    create("small", 2);
+    subscribe("small");
+    for (int i = 0; i < 60; ++i) publish("waits");
+    const SimTime begun = world.now();
+    EXPECT_EQ(take("small", 60).size(), 60U);
+    EXPECT_LT(world.now() - begun, Duration::seconds(5));
+}
+
+TEST_F(Topics, a_queue_that_stays_full_is_seldom_tried) {
+    create("small", 1);
+    subscribe("small");
+    publish("fills it");
+    publish("waits");
+    world.run_for(Duration::seconds(5));
+    const uint64_t before = counted("balancer_batches_held_up_total");
+    world.run_for(Duration::seconds(20));
+    EXPECT_LE(counted("balancer_batches_held_up_total") - before, 11U);
+}
+
+// Collected, the messages would overflow it although its consumers keep up.
+TEST_F(Topics, a_steady_flow_is_not_collected_for_a_queue_with_a_limit) {
+    succeed("small", wire::CreateQueueRequest{{.queue_messages_max = 50, .overflow = Overflow::drop_oldest}, {}});
+    subscribe("small");
+    publish("warms the cache");
+    world.run_for(Duration::seconds(1));
+    for (int i = 0; i < 30; ++i) {
+        publish("steady");
+        world.run_for(Duration::milliseconds(4));
+    }
+    EXPECT_EQ(counted("balancer_batches_moved_total"), 31U);
+}
+
 struct TopicsInUnreplicatedGroups : Topics {
     static ClusterShape shape() {
         ClusterShape shape{.data_groups = 3, .replication = 1};

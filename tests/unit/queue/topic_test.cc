@@ -144,6 +144,8 @@ TEST(Topic, takes_few_bytes_for_a_pending_delivery) {
         std::cout << subscriptions << " subscriptions, each gets 1 in " << spread << ": " << bytes << " bytes\n";
         EXPECT_LE(bytes, 16U);
     }
+    // Messages without recipients leave gaps, so each delivery also has a block of counts to itself.
+    EXPECT_LE(heap_for_deliveries(1, 16, 64'000), 32U);
 }
 
 TEST(Routes, that_are_cut_off_or_miscounted_are_refused) {
