@@ -146,7 +146,9 @@ private:
                                  metadata::allowed_on(*granted().lister, metadata::Action::get_attributes, record_);
         if (reads_topic) return finish_with(record_);
         shown.tags.clear();
-        shown.policies = metadata::QueuePolicies{.subscriptions = shown.policies->subscriptions};
+        metadata::QueuePolicies only_subject;
+        only_subject.subscriptions = shown.policies->subscriptions;
+        shown.policies = std::move(only_subject);
         finish_with(shown);
     }
 
