@@ -71,7 +71,8 @@ void PartedCall::answered(QueueId part, Result<wire::Response> result) {
     if (error.code == ErrorCode::ok) {
         has_changed_something_ = wire::mutates(asked_.request.operation);
         if (!took(part, std::move(*result))) return;
-    } else if (gone && did_nothing && part == queue_->id() && !has_changed_something_ && now() < deadline_) {
+    } else if (gone && did_nothing && part == queue_->id() && !has_changed_something_ && !asked_.in_doubt &&
+               now() < deadline_) {
         PartCalls& calls = calls_;
         const std::unique_ptr<PartedCall> self = calls.end_parted(id_);
         asked_.options.timeout = time_left();

@@ -105,6 +105,20 @@ TEST_F(ToldOfParts, a_refusal_after_an_empty_retry_has_an_unknown_outcome) {
     EXPECT_EQ(outcome(), Outcome::unknown) << "retried by the balancer";
 }
 
+TEST_F(ToldOfParts, a_receive_stays_in_doubt_when_its_queue_is_deleted) {
+    script = [&](const Seen& seen) {
+        wire::Response empty;
+        empty.error.outcome = Outcome::unknown;
+        empty.queue = seen.request.queue;
+        empty.body = wire::ReceiveResponse{};
+        balancer.answer(seen, empty);
+        return is_deleted = true;
+    };
+    const Error error = call(wire::ReceiveRequest{1, 0}).error;
+    EXPECT_EQ(error.code, ErrorCode::queue_does_not_exist);
+    EXPECT_EQ(error.outcome, Outcome::unknown);
+}
+
 TEST_F(ToldOfParts, a_partition_is_forgotten_only_on_a_newer_list) {
     int refusals = 2;
     bool removes = false;
