@@ -41,7 +41,9 @@ void SubscriptionRun::check(Stage stage) {
     if (stage != Stage::answered) return;
     const sim::SimTime usual = bed_.now() + Duration::seconds(120);
     const bool done = supervisor_.await([this] { return subscriber_.unfinished() == 0; });
-    const bool starved = subscriber_.is_throttled() && consumers_may_take_all_polls(bed_);
+    // A starved subscription may get a poll through now and then, and reports the next refusal only at its timeout.
+    const Duration between_refusals = Duration::milliseconds(bed_.plan().request_timeout_ms) + Duration::seconds(45);
+    const bool starved = subscriber_.was_throttled_within(between_refusals) && consumers_may_take_all_polls(bed_);
     if (done && !starved && bed_.now() > usual) bed_.late("C4", "a subscription still hands over messages");
     expect(done || starved || has_expired_messages(), "C4",
            fmt::format("a subscription has not handed over {} acknowledged messages", subscriber_.unfinished()));

@@ -10,8 +10,9 @@ Subscriber::Subscriber(client::Client& client, uint64_t seed, Found found)
 void Subscriber::start() {
     subscription_.emplace(client_, client::SubscriptionOptions{queue, credit_, 12, 3000, random_.chance(2, 3)},
                           [this](const Result<wire::ReceivedMessage>& message) {
-                              throttled_ = !message && (throttled_ || message.error().code == ErrorCode::overloaded);
-                              if (message) begin_work(*message);
+                              if (message) return begin_work(*message);
+                              if (message.error().code == ErrorCode::overloaded)
+                                  throttled_at_ = client_.env().clock.now();
                           });
     send();
 }

@@ -23,8 +23,10 @@ public:
     void stop();
     // Counts the acknowledged messages that are not finished.
     size_t unfinished() const { return unfinished_.size(); }
-    // True if a receive has failed with `overloaded` since the last message arrived.
-    bool is_throttled() const { return throttled_; }
+    // True if a receive has failed with `overloaded` in that much time before now.
+    bool was_throttled_within(Duration time) const {
+        return throttled_at_ && client_.env().clock.now() - *throttled_at_ <= time;
+    }
 
 private:
     void later(uint64_t ms_max, Callback<void()> what);
@@ -38,7 +40,7 @@ private:
     Found found_;
     const size_t credit_;
     bool finishing_ = false;
-    bool throttled_ = false;
+    std::optional<Instant> throttled_at_;
     std::map<std::string, MessageSeq, std::less<>> sent_;  // by body, which starts with the group; 0: no id is known
     std::set<std::pair<std::string, MessageSeq>> unfinished_;  // acknowledged ones, by group
     std::set<MessageSeq> finished_;
