@@ -16,12 +16,13 @@ namespace quern::balancer {
 namespace {
 
 constexpr uint64_t messages_without_pause = 64;  // so many are worth the commits of a batch
+constexpr Duration shortest_interval = Duration::milliseconds(10);
 constexpr Duration first_retry_when_full = Duration::milliseconds(5);
 constexpr Duration last_retry_when_full = Duration::milliseconds(640);
 
 // It doubles from 10 to 160 ms, so that up to 128 workers together begin at most 800 small batches a second.
 Duration delivery_interval(size_t workers) {
-    return Duration::milliseconds(10 * static_cast<int64_t>(std::bit_ceil(std::min<size_t>((workers + 7) / 8, 16))));
+    return shortest_interval * static_cast<int64_t>(std::bit_ceil(std::min<size_t>((workers + 7) / 8, 16)));
 }
 
 }  // namespace
