@@ -91,6 +91,9 @@ const metadata::Subscription* find_subscription(const metadata::QueueRecord& top
 Error topic_error(std::string_view topic, Error error) {
     if (names_topic(topic)) {
         const std::string marked(topic.substr(own_name_at(topic)));
+        // Only a release without topics takes the marked name for a queue's.
+        if (error.code == ErrorCode::invalid_name && error.detail.starts_with("queue name \"" + marked))
+            return Error(ErrorCode::unsupported_operation, "the server has no topics; upgrade it").with_advice();
         for (const std::string& name : {marked, std::string(topic)}) {
             replace_each(error.detail, "queue " + name, "topic " + name);
             replace_each(error.detail, "queue \"" + name, "topic \"" + name);

@@ -198,5 +198,13 @@ TEST(TopicNames, the_mark_goes_behind_the_account_and_out_of_errors) {
         "queue_does_not_exist: there is no topic \"t\"; create the topic, or check its name with `quern topic list`");
 }
 
+TEST(TopicNames, a_server_without_topics_is_not_blamed_on_the_name) {
+    const auto refusal_of = [](const std::string& name) {
+        return client::topic_error("~t", metadata::validate_queue_name(name).error()).code;
+    };
+    EXPECT_EQ(refusal_of("~t"), ErrorCode::unsupported_operation);
+    EXPECT_EQ(refusal_of("subscribed!"), ErrorCode::invalid_name);
+}
+
 }  // namespace
 }  // namespace quern::cli
