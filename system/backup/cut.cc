@@ -86,7 +86,11 @@ Result<void> Cut::keep() {
 }
 
 Result<wire::CutResponse> Cut::catalogue_piece(uint64_t number) {
-    return body_of<wire::CutResponse>(calls_.ask(step(GroupStep::read, metadata_group, {}, number).operation));
+    wire::Request request = step(GroupStep::read, metadata_group, {}, number);
+    request.is_topic = true;  // this program can read topics
+    Result<Calls::Answers> answers = calls_.ask_all({std::move(request)});
+    if (!answers) return fail(std::move(answers.error()));
+    return body_of<wire::CutResponse>(std::move(answers->front()));
 }
 
 }  // namespace quern::backup

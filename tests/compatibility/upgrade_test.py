@@ -85,6 +85,12 @@ class Rolling(unittest.TestCase):
         reset = site.run("quernd", "--config", site.nodes[0].folder / "node.toml", "--reset-admin", check=False)
         self.assertIn("it runs the first release, so upgrade it first", reset.stderr)
 
+    def assert_topics_are_refused(self):
+        for node in self.site.nodes:
+            alone = "--only-endpoints", "--endpoint", f"{node.host}:7400"
+            refused = self.site.quern("topic", "create", "news", *alone, check=False)
+            self.assertRegex(refused.stderr, "^quern: unsupported_operation: .*upgrade")
+
     def restart(self, *numbers):
         self.site.run("sh", "-ec", ROLLING_RESTART, HOSTS=" ".join(self.site.nodes[n - 1].host for n in numbers))
         for number in numbers:  # a release may have today's version number
@@ -110,6 +116,7 @@ class Rolling(unittest.TestCase):
         for leader in 1, 2:  # either release leads the catalogue
             site.until_ok("cluster", "transfer-leader", 0, leader)
             self.assert_state(level, [new, shown_beside, shown_beside])
+        self.assert_topics_are_refused()
         if release == FIRST:
             self.assert_upgrade_is_advised()
         self.restart(2)
@@ -125,8 +132,12 @@ class Rolling(unittest.TestCase):
 
         self.restart(1, 2, 3)
         self.assert_state(level, [new] * 3)
+        self.assert_topics_are_refused()
         site.until_ok("cluster", "set", NEWEST_LEVEL)
         self.assert_state(int(NEWEST_LEVEL.split("=")[1]), [new] * 3)
+        for command in "topic create news", "topic subscribe news load", "publish news published":
+            site.quern(*command.split())
+        ledger.acknowledged.add("published")
         ledger.stop()
         until(lambda: ledger.receive() or ledger.received >= ledger.acknowledged, "every message has arrived")
         self.assertEqual((ledger.errors, ledger.received), ([], ledger.acknowledged))
@@ -216,6 +227,23 @@ class OldClients(unittest.TestCase):
         until(lambda: " lost " in site.quern("cluster", "status", check=False).stdout, "node 3 is lost")
         shown = site.run(self.program, "--json", "cluster", "status", check=False).stdout
         self.assertEqual([node["reachable"] for node in json.loads(shown)["nodes"]], [True, True, False])
+
+    def test_each_release_receives_from_topics_without_seeing_them(self):
+        for release in RELEASES:
+            with self.subTest(release):
+                site = self.begin(release)
+                for command in ("queue create orders", "topic create news", "topic subscribe news orders",
+                                "publish news 1"):
+                    site.quern(*command.split())
+                self.assertEqual(self.old("queue", "list")[0]["queues"], ["orders"])
+                self.assertEqual(self.old("receive", "orders", "--wait", "20s", "--delete")[0]["body"], "1")
+                self.assertIn("invalid_name", self.refusal("send", "~news", "2"))
+                if release != FIRST:  # which has no backups
+                    self.assertRegex(self.refusal("backup", "create", "backup"), 'upgrade `quern`.*topic "news"')
+                    site.quern("topic", "delete", "news")
+                    until(lambda: site.run(self.program, "backup", "create", "backup", check=False).returncode == 0,
+                          "a backup succeeds without the topic")
+                    site.quern("backup", "verify", "backup")
 
     def assert_sees_everything(self, release):
         site = self.begin(release)

@@ -54,7 +54,8 @@ private:
         forward.header.group = asked.group;
         forward.header.principal = granted().user;
         forward.header.request_head_bytes = arrived_.head_bytes;
-        if (asked.group == metadata_group && !identity_.release.is_current()) forward.header.level = upkeep_level;
+        if (asked.group == metadata_group && !arrived_.request.is_topic)
+            forward.header.level = identity_.release.is_current() ? lossless_level : upkeep_level;
         if (asked.step == wire::CutRequest::Step::read)
             forward.header.answer = wire::ForwardHeader::Answer::peeked_messages;
         GroupCall::Options options;

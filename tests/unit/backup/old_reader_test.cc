@@ -1,4 +1,5 @@
-// The catalogue of a backup by the second release, which speaks protocol version 1 and reads formats up to 8.
+// The catalogue of a backup by the second release, which speaks protocol version 1 and reads formats up to 8, and by
+// the third, which speaks version 2 and reads formats up to 9.
 #include "system/metadata/byte_codec.h"
 #include "tests/unit/backup/backed_up.h"
 #include "tests/unit/node/direct_client.h"
@@ -8,7 +9,7 @@ namespace {
 
 struct OldReader : testing::Test {
     // Takes a backup point, and reads its catalogue as a client of this protocol version.
-    Result<std::vector<Buffer>> read_catalogue(uint16_t version) {
+    Result<std::vector<Buffer>> read_catalogue(uint16_t version, bool knows_topics = false) {
         const ClusterTime cut = place.ask("", wire::ClusterStatusRequest{}).value().time.plus_ms(500);
         EXPECT_EQ(place.code("", wire::UpkeepRequest{{Step::begin_cut, cut, 1}}), ErrorCode::ok);
         place.pass(Duration::seconds(1));
@@ -19,8 +20,8 @@ struct OldReader : testing::Test {
         EXPECT_TRUE(client.connect());
         std::vector<Buffer> pieces;
         while (pieces.size() < 100) {
-            const wire::Response response =
-                client.call("", wire::CutRequest{GroupStep::read, metadata_group, cut, {}, pieces.size()}).value();
+            const wire::CutRequest read{GroupStep::read, metadata_group, cut, {}, pieces.size()};
+            const wire::Response response = client.call(knows_topics ? "~news" : "", read).value();
             if (response.error.code != ErrorCode::ok) return fail(response.error);
             const Buffer& piece = std::get<wire::CutResponse>(response.body).page;
             if (piece.empty()) break;
@@ -79,11 +80,12 @@ TEST_F(OldReader, is_refused_while_a_queue_has_a_newer_attribute_and_no_longer) 
 TEST_F(OldReader, is_refused_while_there_is_a_topic_and_no_longer) {
     place.make("jobs");
     place.make("~news", {metadata::default_topic_attributes(), {}});
-    const auto pieces = read_catalogue(1);
-    ASSERT_FALSE(pieces);
-    EXPECT_NE(pieces.error().detail.find("would lack topic \"news\""), std::string::npos) << pieces.error().detail;
-    // The third release reads the catalogue as it is, and tells its user to upgrade if it does not know the format.
-    EXPECT_GT(format_of(read_catalogue(2).value()), metadata::totals_catalogue_format_version);
+    for (const uint16_t version : std::array<uint16_t, 2>{1, 2}) {
+        const auto pieces = read_catalogue(version);
+        ASSERT_FALSE(pieces) << version;
+        EXPECT_NE(pieces.error().detail.find("would lack topic \"news\""), std::string::npos) << pieces.error().detail;
+    }
+    EXPECT_EQ(format_of(read_catalogue(2, true).value()), metadata::topics_catalogue_format_version);
     ASSERT_EQ(place.code("~news", wire::DeleteQueueRequest{}), ErrorCode::ok);
     place.pass(Duration::seconds(2));
     EXPECT_LE(format_of(read_catalogue(2).value()), metadata::extended_catalogue_format_version);
