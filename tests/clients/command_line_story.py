@@ -152,7 +152,7 @@ def errors():
     says(quern("errors"), paused["meaning"])
     says(quern("errors queue_paused"), paused["next_step"])
     says(quern("errors EmptyBatchRequest"), "status 400")
-    says(quern("errors OverLimit"), "queue_full: The queue has reached")
+    says(quern("errors OverLimit"), "queue_full: The queue, or the topic's backlog, has reached")
     expect([one["code"] for one in answer("errors QueueDoesNotExist")["errors"]], ["queue_does_not_exist"])
     refused("errors nonsense", "`quern errors` lists them")
 
