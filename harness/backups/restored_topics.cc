@@ -39,11 +39,15 @@ Result<void> compare_backlog(const backup::Contents& contents, const metadata::Q
                              const metadata::Subscription& subscription, const queue::BacklogStatus& left,
                              Delivered& delivered) {
     const std::vector<BackedUpMessage> saved = messages_in(contents, topic);
-    const bool may_discard =
-        contents.catalogue().find_queue(subscription.queue) == nullptr && subscription.dead_letter_queue.empty();
+    const metadata::QueueRecord* target = contents.catalogue().find_queue(subscription.queue);
+    const bool may_discard = target == nullptr && subscription.dead_letter_queue.empty();
     const bool is_unseen = subscription.queue.account != metadata::default_account;
+    // Subscriptions may share a dead-letter queue. One that cannot divert must not claim another's copy there.
+    const bool may_divert =
+        target == nullptr || is_unseen || !subscription.may_send || !target->policies->statements.empty();
+    const std::string dead_letter_queue = may_divert ? subscription.dead_letter_queue : "";
     DeliveryCursor in_queue(delivered, subscription.queue.name);
-    DeliveryCursor diverted(delivered, subscription.dead_letter_queue);
+    DeliveryCursor diverted(delivered, dead_letter_queue);
     uint64_t waiting = 0;
     for (size_t i = 0; i < saved.size(); ++i) {
         const BackedUpMessage& message = saved[i];
@@ -54,8 +58,7 @@ Result<void> compare_backlog(const backup::Contents& contents, const metadata::Q
             ++waiting;
         } else if (!may_discard && !in_queue.take(message, recipient->raw, contents.manifest().cluster) &&
                    !diverted.take(message, recipient->raw, contents.manifest().cluster) && !is_unseen &&
-                   !delivered[subscription.queue.name].take_drop() &&
-                   !delivered[subscription.dead_letter_queue].take_drop()) {
+                   !delivered[subscription.queue.name].take_drop() && !delivered[dead_letter_queue].take_drop()) {
             return wrong(fmt::format("has lost message {}, or delivered it out of order", message.id.seq.value));
         }
     }
