@@ -85,7 +85,7 @@ DependencyFaults dependency_faults(const std::vector<Event>& events) {
         if (!is_repetition(call)) fixed.push_back(&call);
     }
     // If there are too many, writes matter more.
-    std::ranges::stable_partition(fixed, [](const Occurrences* call) { return !is_read(*call); });
+    std::stable_partition(fixed.begin(), fixed.end(), [](const Occurrences* call) { return !is_read(*call); });
     const size_t left_out = fixed.size() - std::min(fixed.size(), fixed_calls_max);
     fixed.resize(fixed.size() - left_out);
     std::vector<FaultFamily> families;

@@ -253,10 +253,10 @@ std::vector<Scenario> Generator::fixed() const {
     // Where a delayed signal lands depends on the machine's load. If a fault at a call finds the same bug, it must come
     // first, since it gives the same report every time and a scenario that always reproduces.
     const auto is_exact = [](const Scenario& scenario) { return scenario.rules[0].action.delay == Duration::zero(); };
-    const auto signals = std::ranges::stable_partition(scenarios, is_exact);
+    const auto signals = std::stable_partition(scenarios.begin(), scenarios.end(), is_exact);
     // Dependencies make the list long. Crashes come first, because they find the most and take the least time.
     const auto crashes = [](const Scenario& scenario) { return scenario.rules[0].action.kind == ActionKind::kill; };
-    if (!base_.dependencies.empty()) std::stable_partition(scenarios.begin(), signals.begin(), crashes);
+    if (!base_.dependencies.empty()) std::stable_partition(scenarios.begin(), signals, crashes);
     return scenarios;
 }
 
