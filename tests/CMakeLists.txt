@@ -117,7 +117,6 @@ if(QUERN_FULL_TESTS)  # `./quern lint` runs them, too
     add_test(NAME tidy.format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/format.sh --check)
     set_tests_properties(tidy.format PROPERTIES SKIP_RETURN_CODE 77)
 endif()
-include(tidy/headers.cmake)
 
 if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT QUERN_PROFILE AND NOT QUERN_SANITIZE)  # others are not fortified
     foreach(program quern quernd)
@@ -145,4 +144,7 @@ if(QUERN_FULL_TESTS)
     include(seeds/planted_bugs.cmake)
     include(shrinking/shrinking.cmake)
     add_test(NAME lint.finds_faults_in_new_files_only COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint_test.py)
+    add_test(NAME lint.each_file_compiles_alone CONFIGURATIONS slow
+             COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint/compiles_alone.py ${CMAKE_BINARY_DIR})
+    set_tests_properties(lint.each_file_compiles_alone PROPERTIES LABELS slow RUN_SERIAL ON TIMEOUT 7200)
 endif()

@@ -1,5 +1,5 @@
 # Precompiled headers. They hold third-party headers alone, so no change in this tree makes them stale. Sources still
-# include what they use: the target `headers` and the preset `debug` build without them.
+# include what they use: `./quern test --slow` checks that, and the preset `debug` builds without them.
 set(product_headers
     <algorithm> <array> <charconv> <cstdint> <cstring> <deque> <functional> <map> <memory>
     <optional> <set> <span> <string> <string_view> <utility> <variant> <vector>

@@ -96,8 +96,6 @@ def run_step(root: Path, step: Step, record: StageRecord, reports: Path) -> None
         pass
     if builder.returncode:
         return record.add(f"build/{step.preset}", BROKEN, "it does not build")
-    if step.selection is None:
-        return
     tests = list_tests(build, *step.configuration, *step.selection)
     if not tests:
         return record.add(f"build/{step.preset}", BROKEN, "ctest finds no tests")

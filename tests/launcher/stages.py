@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 class Step(NamedTuple):
     preset: str  # of CMakePresets.json
-    selection: tuple[str, ...] | None = ()  # options of ctest; empty: every test of the preset; None: only build
+    selection: tuple[str, ...] = ()  # options of ctest; empty: every test of the preset
     targets: tuple[str, ...] = ()  # empty: everything
     configuration: tuple[str, ...] = ()  # options of ctest that add tests
 
@@ -33,7 +33,6 @@ STAGES = {
     "packages": [named("packages")],
     "upgrades": [named("upgrades")],
     "planted-bugs": [named("planted-bugs")],
-    "slow": [Step("release", ("-L", "slow"), configuration=("-C", "slow")),
-             Step("debug", None, ("all", "headers"))],  # each file compiles alone
+    "slow": [Step("release", ("-L", "slow"), configuration=("-C", "slow"))],
 }
 FULL_TIER = [name for name in STAGES if name != "slow"]

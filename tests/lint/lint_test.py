@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 import clang_tidy
+import compiles_alone
 import lint
 from new_files import new_files
 
@@ -269,6 +270,37 @@ class ClangTidy(Repository):
             self.assertEqual(runs(1), 1)
         self.write({"inner.h": "using Value = long*;\n"})
         self.assertEqual([runs(1), runs(1)], [1, 1])
+
+
+class CompilesAlone(Repository):
+    def failures(self, files):
+        """a.cc and b.cc are one unity file. Files that include common.h share a precompiled header."""
+        self.write({"sim/common.h": "#pragma once\n", "sim/a.h": "#pragma once\nusing A = int;\n",
+                    "sim/a.cc": '#include "sim/a.h"\n#include "sim/common.h"\n'} | files)
+        (self.build / "unity.cxx").write_text("".join(f'#include "{self.root}/sim/{name}.cc"\n' for name in "ab"))
+        entry = {"directory": str(self.build), "file": "unity.cxx", "command": "c++ -DOF_TARGET=1 -c unity.cxx"}
+        (self.build / "compile_commands.json").write_text(json.dumps([entry]))
+        compiles_alone.reached.cache_clear()
+        with contextlib.redirect_stdout(io.StringIO()) as out, mock.patch("compiles_alone.SMALLEST_GROUP", 2):
+            status = compiles_alone.main(self.build, self.root)
+        named = re.findall(r"(\S+) does not compile alone", out.getvalue())
+        self.assertEqual(status, 1 if named else 0)
+        return named
+
+    def test_a_source_gets_the_flags_of_its_target(self):
+        self.assertEqual(self.failures({"sim/b.cc": '#include "sim/common.h"\nstatic_assert(OF_TARGET);\n'}), [])
+
+    def test_a_source_that_relies_on_its_neighbours_include_fails(self):
+        self.assertEqual(self.failures({"sim/b.cc": '#include "sim/common.h"\nA b;\n'}), ["sim/b.cc"])
+
+    def test_an_include_that_is_switched_off_does_not_count(self):
+        files = {"sim/b.cc": '#include "sim/common.h"\n#if 0\n#include "sim/a.h"\n#endif\nA b;\n'}
+        self.assertEqual(self.failures(files), ["sim/b.cc"])
+
+    def test_a_header_that_relies_on_its_users_include_fails(self):
+        files = {"sim/b.h": '#include "sim/common.h"\nextern A b;\n',
+                 "sim/b.cc": '#include "sim/a.h"\n#include "sim/b.h"\n'}
+        self.assertEqual(self.failures(files), ["sim/b.h"])
 
 
 class Environment(Repository):

@@ -5,7 +5,3 @@ quern_tests(testing tests/testing DEPS testing_archive)
 quern_sources(sources tests/install/testing)
 add_library(installed_testing_sources OBJECT EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(installed_testing_sources PRIVATE quern::testing)
-
-# The target `headers` compiles the library's headers as the library does.
-list(FILTER header_units INCLUDE REGEX /harness/testing/)
-set_source_files_properties(${header_units} PROPERTIES COMPILE_DEFINITIONS QUERN_OWN_SOURCES)
