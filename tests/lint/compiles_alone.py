@@ -57,8 +57,9 @@ def main(build: Path, root: Path = ROOT) -> int:
         arguments = *common_flags, "-fsyntax-only", "-xc++", str(file)
         if precompiled.exists() and not clang("-include-pch", precompiled, *arguments):
             return True
-        # A few files need the flags of their target. The public headers have a part for the project's own sources.
-        errors = clang(*preprocessor_flags(commands.get(str(file), "-DQUERN_OWN_SOURCES")), *arguments)
+        # A few files need the flags of their target. Tests include the public headers as users do.
+        for_header = "" if file.is_relative_to(root / "tests") else "-DQUERN_OWN_SOURCES"
+        errors = clang(*preprocessor_flags(commands.get(str(file), for_header)), *arguments)
         if errors:
             print(f"{file.relative_to(root)} does not compile alone:\n{errors}", flush=True)
         return not errors
