@@ -1,5 +1,7 @@
 #include "harness/testbed/test_bed.h"
 
+#include <fmt/format.h>
+
 #include "harness/plan/drill.h"
 #include "harness/plan/node_limits.h"
 #include "harness/testbed/disturbance_log.h"

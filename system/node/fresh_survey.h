@@ -2,6 +2,7 @@
 // share the result.
 #pragma once
 
+#include "system/io/env.h"
 #include "system/metadata/health.h"
 #include "system/replica/host/host.h"
 #include "system/wire/peer_messages.h"

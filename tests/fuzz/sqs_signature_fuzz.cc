@@ -1,4 +1,5 @@
 // Fuzzes the reading of signatures, and the canonical form of requests. The input is the head of a request.
+#include <algorithm>
 #include <cstdlib>
 
 #include "system/http/request_parser.h"

@@ -1,6 +1,7 @@
 // Chooses who should lead a group next, as its present leader sees it. Pure.
 #pragma once
 
+#include <cstddef>
 #include <vector>
 
 #include "system/base/ids.h"

@@ -3,6 +3,7 @@
 // does not hold up the others.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <vector>
 

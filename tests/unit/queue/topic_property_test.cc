@@ -1,4 +1,5 @@
 // The backlogs of a topic against a model, under steps of couriers that come late or twice, restarts and moves.
+#include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
 #include "system/base/prng.h"
