@@ -109,9 +109,12 @@ class Invoices(ConsumerTest):
 
 
 class RecommendedLoop(ConsumerTest):
-    """One of the messages names a missing file, so the worker backs off until that message is dead-lettered."""
+    """One of the messages names a missing file, so the worker backs off until that message is dead-lettered.
+
+    Each process prints to its own file: an unbuffered print takes several writes, which would interleave.
+    """
     arguments = f"""--queues queues.toml --send jobs=jobs.txt --check 'python3 check.py line_counts'
-                    -- sh -c 'exec python3 "$0" jobs >>"$QUERN_SIM_DIR/counts"'
+                    -- sh -c 'exec python3 "$0" jobs >>"$QUERN_SIM_DIR/counts.$$"'
                     {shlex.quote(str(SOURCE / "docs/examples/worker.py"))}"""
 
     def test_corrected(self):

@@ -52,7 +52,7 @@ def shipping():
 
 def line_counts():
     """For docs/examples/worker.py. Faults use up receives, so a readable file may be dead-lettered too."""
-    counted = {line.split()[0] for line in (FOLDER / "counts").read_text().splitlines()}
+    counted = {line.split()[0] for file in FOLDER.glob("counts.*") for line in file.read_text().splitlines()}
     dead = set(bodies_in("failed"))
     for path in sent():
         if path not in counted | dead:
