@@ -46,12 +46,13 @@ void NodeStorage::on_file_lost(const ExpectedFile& file, bool is_news) {
 }
 
 void NodeStorage::restore_superblock() {
-    read_superblock_file(env_, guard_.wrap([this](Result<PickedSuperblock> picked) {
+    take_superblock([this](Result<PickedSuperblock> picked) {
         if (picked) picked->degraded = false;  // the watch has reported it
-        if (picked) return repair_superblock(env_, *picked, [](const Result<void>&) {});
+        if (picked) return repair_and_release_superblock(*picked);
+        release_superblock();
         if (picked.error().code == ErrorCode::not_found || picked.error().code == ErrorCode::corrupt)
             on_directory_lost(Error(ErrorCode::not_found, "the superblock has been deleted or overwritten"));
-    }));
+    });
 }
 
 void NodeStorage::on_directory_lost(const Error& error) {

@@ -28,6 +28,7 @@
 #include "system/storage/log_reader.h"
 #include "system/storage/snapshot_file.h"
 #include "system/storage/space_watch.h"
+#include "system/storage/superblock.h"
 #include "system/storage/types.h"
 #include "system/storage/wal/wal_recovery.h"
 #include "system/storage/watermark_writer.h"
@@ -50,7 +51,7 @@ public:
     // Makes a new data directory for `identity` (format_version is filled in); already_exists if
     // there is a superblock.
     static void format(Env& env, const Superblock& identity, Callback<void(Result<void>)> done);
-    // Changes these two fields of the superblock, durably. superblock() shows them after the next open().
+    // Changes these two fields of the superblock, durably. The directory must not be open.
     static void set_identity(Env& env, NodeId node, bool founder, Callback<void(Result<void>)> done);
     // Recovers: picks the superblock, reads all WAL segments, tells a torn tail that was never
     // acknowledged (dropped) from damage (RecoveredGroup::faulty_from), and is ready for writes.
@@ -75,6 +76,10 @@ public:
     CommittedEntry committed(GroupId group) const { return watermark_.committed(group); }
     // Notes durably that a leader has contradicted a committed entry. No node starts on this directory again.
     void mark_contradicted(GroupId group, Callback<void(Result<void>)> done);
+    // Notes durably that this node is no founder any more. superblock() shows it after the next open().
+    void clear_founder(Callback<void(Result<void>)> done);
+    // Reads all copies of the superblock, and begins to repair the damaged ones.
+    void scrub_superblock(Callback<void(bool intact)> done);
 
     // Reads the entries [from, to] of the group's log, cut off after `bytes_max` payload bytes (at least one) and
     // before a damaged one. Empty if the log no longer reaches back to `from`. corrupt if the first is damaged.
@@ -220,8 +225,17 @@ private:
     void on_directory_lost(const Error& error) override;
     void restore_superblock();
 
+    // superblock_updates.cc. A user gets the superblock as it is on disk, and must release it.
+    using SuperblockUser = Callback<void(Result<PickedSuperblock>)>;
+    void take_superblock(SuperblockUser user);
+    void release_superblock();
+    void read_superblock_for_next_user();
+    void repair_and_release_superblock(const PickedSuperblock& picked);
+    void change_superblock(Callback<void(PickedSuperblock&)> change, Callback<void(Result<void>)> done);
+
     Env& env_;
     Superblock superblock_;
+    std::vector<SuperblockUser> superblock_users_;  // it is the first one's turn
     GroupLogs groups_;
     PayloadCache cache_;
     WalWriter writer_;

@@ -107,14 +107,6 @@ void NodeStorage::set_identity(Env& env, NodeId node, bool founder, Callback<voi
     });
 }
 
-void NodeStorage::mark_contradicted(GroupId group, Callback<void(Result<void>)> done) {
-    read_superblock_file(env_, [&env = env_, group, done = std::move(done)](Result<PickedSuperblock> picked) mutable {
-        if (!picked) return done(fail(picked.error()));
-        picked->contradicted = group;
-        rewrite_superblock(env, *picked, std::move(done));
-    });
-}
-
 void NodeStorage::open(Env& env, const Options& options, Callback<void(Result<std::unique_ptr<NodeStorage>>)> done) {
     std::make_shared<Opening>(env, options, std::move(done))->start();
 }

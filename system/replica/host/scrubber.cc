@@ -5,7 +5,6 @@
 #include "system/base/checksum.h"
 #include "system/queue/encoding.h"
 #include "system/storage/damage.h"
-#include "system/storage/superblock_file.h"
 
 namespace quern::replica {
 
@@ -108,11 +107,8 @@ void Scrubber::step() {
 }
 
 void Scrubber::check_superblock() {
-    storage::read_superblock_file(host_.env(), guard_.wrap([this](const Result<storage::PickedSuperblock>& picked) {
-        if (picked && !picked->degraded) return checked(Buffer(), nullptr);
-        if (picked) storage::repair_superblock(host_.env(), *picked, [](const Result<void>&) {});
-        checked(fail(ErrorCode::corrupt), nullptr);
-    }));
+    host_.storage().scrub_superblock(guard_.wrap(
+        [this](bool intact) { checked(intact ? Result<Buffer>(Buffer()) : fail(ErrorCode::corrupt), nullptr); }));
 }
 
 void Scrubber::check_snapshot() {

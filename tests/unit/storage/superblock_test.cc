@@ -159,6 +159,46 @@ TEST(Format, a_new_identity_is_whole_or_not_there_whenever_power_fails) {
     }
 }
 
+// Runs `action` once the loop has run `turns` tasks.
+void after_turns(MemWorld& world, int turns, Callback<void()> action) {
+    if (turns == 0) return action();
+    world.post(
+        [&world, turns, action = std::move(action)]() mutable { after_turns(world, turns - 1, std::move(action)); });
+}
+
+TEST(Format, a_scrub_during_a_rewrite_finds_no_damage_and_undoes_nothing) {
+    for (int turns = 0; turns < 20; ++turns) {
+        MemWorld world;
+        ASSERT_TRUE(world.format().has_value());
+        auto storage = std::move(world.open().value());
+        bool intact = false;
+        storage->clear_founder([](const Result<void>& done) { EXPECT_TRUE(done); });
+        after_turns(world, turns, [&] { storage->scrub_superblock([&](bool found) { intact = found; }); });
+        world.run();
+        EXPECT_TRUE(intact) << turns;
+        storage.reset();
+        world.forget();
+        EXPECT_FALSE(world.open().value()->superblock().founder) << turns;
+    }
+}
+
+TEST(Format, two_rewrites_at_once_keep_both_changes) {
+    for (int turns = 0; turns < 20; ++turns) {
+        MemWorld world;
+        ASSERT_TRUE(world.format().has_value());
+        const auto storage = std::move(world.open().value());
+        int written = 0;
+        const auto count = [&](const Result<void>& done) { written += done ? 1 : 0; };
+        storage->mark_contradicted(GroupId(3), count);
+        after_turns(world, turns, [&] { storage->clear_founder(count); });
+        world.run();
+        EXPECT_EQ(written, 2);
+        const auto picked = pick_superblock(world.disk.inode("superblock").bytes).value();
+        EXPECT_EQ(picked.contradicted, GroupId(3)) << turns;
+        EXPECT_FALSE(picked.superblock.founder) << turns;
+    }
+}
+
 // A founder once erased group 0 on the word of the page cache, and was a founder again after a power loss. The start
 // in between is killed as well, at each of its steps.
 TEST(Format, a_new_identity_that_a_start_has_seen_outlasts_a_power_loss) {

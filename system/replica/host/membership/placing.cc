@@ -50,7 +50,7 @@ void Placing::leave(const metadata::GroupRecord& record) {
 bool Placing::has_ceased_to_found() {
     if (!host_.storage().superblock().founder || founder_ == Founder::no_more) return true;
     if (std::exchange(founder_, Founder::ceasing) == Founder::ceasing) return false;
-    storage::NodeStorage::set_identity(host_.env(), host_.self(), false, guard_.wrap([this](Result<void> written) {
+    host_.storage().clear_founder(guard_.wrap([this](Result<void> written) {
         if (written) founder_ = Founder::no_more;
         if (written) return;
         if (written.error().code != ErrorCode::no_space) return host_.storage_failed(written.error());
