@@ -64,6 +64,15 @@ private:
     Instant now_{1'000'000};
 };
 
+// Repairs nothing, and records why the node would stop.
+struct StopRecorder : storage::NodeStorage::LossHandler {
+    void replace_snapshot(GroupId) override {}
+    void compact_log(GroupId) override {}
+    void fetch_missing_bodies(GroupId) override {}
+    void stop(const Error& error) override { stopped_by = error.code; }
+    ErrorCode stopped_by = ErrorCode::ok;
+};
+
 storage::GroupChange create_group(uint32_t group);
 // Makes entries from `first` on with these payloads, all of one term.
 storage::GroupChange entries(uint32_t group, uint64_t first, uint64_t term, const std::vector<std::string>& payloads);

@@ -199,6 +199,24 @@ TEST(Format, two_rewrites_at_once_keep_both_changes) {
     }
 }
 
+TEST(Format, the_repair_of_a_truncated_superblock_undoes_no_rewrite) {
+    for (int turns = 0; turns < 30; ++turns) {
+        MemWorld world;
+        ASSERT_TRUE(world.format().has_value());
+        StopRecorder handler;
+        const auto storage = std::move(world.open().value());
+        storage->watch_files(handler);
+        world.disk.inode("superblock").bytes.resize(2 * superblock_stride_bytes);
+        storage->check_files_now();
+        after_turns(world, turns, [&] { storage->clear_founder([](const Result<void>& done) { EXPECT_TRUE(done); }); });
+        world.run();
+        EXPECT_EQ(handler.stopped_by, ErrorCode::ok) << turns;
+        const auto picked = pick_superblock(world.disk.inode("superblock").bytes).value();
+        EXPECT_FALSE(picked.degraded) << turns;
+        EXPECT_FALSE(picked.superblock.founder) << turns;
+    }
+}
+
 // A founder once erased group 0 on the word of the page cache, and was a founder again after a power loss. The start
 // in between is killed as well, at each of its steps.
 TEST(Format, a_new_identity_that_a_start_has_seen_outlasts_a_power_loss) {

@@ -48,13 +48,7 @@ TEST_F(LostEnd, a_missing_spare_does_no_harm) {
 }
 
 TEST_F(LostEnd, a_failed_sync_that_no_write_waits_for_stops_the_node) {
-    struct : NodeStorage::LossHandler {
-        void replace_snapshot(GroupId) override {}
-        void compact_log(GroupId) override {}
-        void fetch_missing_bodies(GroupId) override {}
-        void stop(const Error& error) override { stopped_by = error.code; }
-        ErrorCode stopped_by = ErrorCode::ok;
-    } handler;
+    StopRecorder handler;
     node->watch_files(handler);
     world.disk.fail_next_sync = true;
     node->probe([] {});
