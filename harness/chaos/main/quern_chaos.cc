@@ -40,6 +40,7 @@ struct RunCommand {
     bool loopback = false;
     bool all_must_strike = false;
     bool whole_logs = false;
+    bool stop_at_first = false;
 };
 
 // Returns the path of a program in this program's folder, such as quernd-chaos.
@@ -99,6 +100,7 @@ public:
         });
         for (uint32_t i = 0; i < command_.rounds && !interrupted_; ++i) {
             if (!one_round(**opened, abilities, i)) return exit_failed;
+            if (command_.stop_at_first && !campaign_.good()) break;
         }
         std::error_code ignored;
         fs::remove_all(base() + "/try", ignored);
@@ -199,6 +201,7 @@ void add_run(CLI::App& app, RunCommand& command) {
                   "fail unless every fault that this machine supports was injected in some round");
     run->add_flag("--whole-logs", command.whole_logs,
                   "use large segments, so that each snapshot can be checked against its log");
+    run->add_flag("--stop-at-first", command.stop_at_first, "stop at the first round that fails");
     run->add_flag("--json", command.json, "print one JSON object; other output goes to stderr");
 }
 

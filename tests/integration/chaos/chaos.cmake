@@ -8,7 +8,8 @@ add_test(NAME chaos.short_rounds_are_good
          COMMAND quern-chaos run --rounds 2 --seconds 8 --faults kill,pause,cut,cut_one_way,power_loss)
 add_test(NAME chaos.nodes_join_drain_and_lose_their_disks
          COMMAND quern-chaos run --rounds 1 --seconds 6 --faults join,drain,wipe --all-must-strike)
-add_test(NAME chaos.a_cluster_grows_heals_and_shrinks_under_load COMMAND quern-chaos grow --seconds 5)
+# The clients do not slow down, so the rate must be one that a busy machine can carry twice over.
+add_test(NAME chaos.a_cluster_grows_heals_and_shrinks_under_load COMMAND quern-chaos grow --seconds 5 --rate 5000)
 # No move may wait for a timeout. The 30 ms are for a quiet machine.
 add_test(NAME chaos.a_queue_moves_under_load COMMAND quern-chaos move --moves 4 --pause-max 1900)
 set_tests_properties(chaos.a_cluster_grows_heals_and_shrinks_under_load chaos.a_queue_moves_under_load
@@ -23,10 +24,10 @@ add_test(NAME chaos.a_kept_history_says_how_it_was_judged
          COMMAND grep -m1 drain_ms ${CMAKE_BINARY_DIR}/chaos_planted/seed-1/history.jsonl)
 set_tests_properties(chaos.a_kept_history_says_how_it_was_judged PROPERTIES FIXTURES_REQUIRED chaos_kept
                      PASS_REGULAR_EXPRESSION "\"drain_ms\":60000" LABELS chaos)
-# What is answered before it was synced survives a SIGKILL; a power cut finds it out. (In a run with few clients, such
-# as that of seed 2, one time in four nothing was answered just before.)
+# A response sent before its sync survives a SIGKILL. A power loss reveals it, if it strikes just then: that depends on
+# real timing, so it gets several rounds.
 add_test(NAME chaos.an_answer_before_its_sync_is_found
-         COMMAND quern-chaos run --rounds 1 --seconds 8 --seed 3 --faults power_loss
+         COMMAND quern-chaos run --rounds 8 --stop-at-first --seconds 8 --seed 3 --faults power_loss
                  --keep ${CMAKE_BINARY_DIR}/chaos_power --program $<TARGET_FILE:quernd-planted>
                  --bug ack_before_sync)
 set_tests_properties(chaos.an_answer_before_its_sync_is_found PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION"
@@ -41,10 +42,11 @@ set_tests_properties(chaos.an_answer_against_the_log_is_found PROPERTIES PASS_RE
 # They do, too, if a node restores its state without the tokens that it remembered. With small segments it is
 # luck whether entries are left between two snapshots.
 add_test(NAME chaos.a_snapshot_against_the_log_is_found
-         COMMAND quern-chaos run --rounds 1 --seconds 8 --seed 4 --faults kill --whole-logs
+         COMMAND quern-chaos run --rounds 8 --stop-at-first --seconds 8 --seed 4 --faults kill --whole-logs
                  --keep ${CMAKE_BINARY_DIR}/chaos_snapshot --program $<TARGET_FILE:quernd-planted>
                  --bug tokens_not_in_snapshot)
-set_tests_properties(chaos.a_snapshot_against_the_log_is_found PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION R14")
+set_tests_properties(chaos.a_snapshot_against_the_log_is_found PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION R14"
+                     FAIL_REGULAR_EXPRESSION "VIOLATION.*\nround [0-9]")
 # Entries that no node has any more are told without anyone having to look for them.
 add_test(NAME chaos.a_log_with_a_hole_is_found
          COMMAND quern-chaos run --rounds 1 --seconds 8 --seed 2 --faults none
