@@ -141,9 +141,8 @@ class Stuck(unittest.TestCase):
     def setUp(self):
         self.site = Site(numbers=(1, 2, 3, 4))
         self.addCleanup(self.site.close)
-        self.site.start().quern("cluster", "set", "metadata_replicas=3")
-        until(lambda: len(self.status()["groups"][0]["replicas"]) == 3, "a node has left the metadata group")
-        self.site.until_ok("cluster", "set", "balance=repair")
+        self.site.start().until_ok("cluster", "set", "balance=repair")
+        self.site.until_ok("cluster", "set", "metadata_replicas=3")
 
     def status(self):
         return self.site.json("cluster", "status", check=False)
@@ -153,7 +152,11 @@ class Stuck(unittest.TestCase):
 
     def create_topic_away_from_catalogue(self):
         """Returns the topic's name and its leader."""
-        replicas = [{replica["node"] for replica in group["replicas"]} for group in self.status()["groups"]]
+        def settled_replicas():
+            groups = self.status()["groups"]
+            if all(len(group["replicas"]) == 3 and not group["target"] for group in groups):
+                return [{replica["node"] for replica in group["replicas"]} for group in groups]
+        replicas = until(settled_replicas, "a node has left the metadata group")
         (node,) = {1, 2, 3, 4} - replicas[0]
         for name in (f"orders{i}" for i in range(20)):
             self.site.quern("topic", "create", name)
