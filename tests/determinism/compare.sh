@@ -16,11 +16,13 @@ shift
 failures=0
 jobs=1
 
-# Of the program after the seeds, with its words before it (env, setarch).
+# Of the program after the seeds, with its words before it (env, setarch). On a busy machine, a slow build would
+# exceed the usual limit for a seed, and that changes the hash.
 hash_of() {
     local seeds=$1
     shift
-    "$@" run --seeds "$seeds" --jobs "$jobs" --no-canary --json | sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p'
+    "$@" run --seeds "$seeds" --jobs "$jobs" --seed-limit 1h --no-canary --json |
+        sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p'
 }
 
 first_difference() {
