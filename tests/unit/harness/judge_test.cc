@@ -108,6 +108,23 @@ TEST_P(JudgeTest, an_orderly_log_passes) {
     EXPECT_TRUE(verdict_.good()) << words();
 }
 
+// A node that is still starting does not report entries without commands.
+TEST_P(JudgeTest, an_entry_that_was_not_reported_ends_leases_too) {
+    effects_.bounds.swept_per_entry_max = 1;
+    for (uint64_t seq = 1; seq <= 3; ++seq) send("a", seq);
+    at(2'000);
+    receive({delivery(1, 1, 2'000, 1), delivery(2, 1, 2'000, 1), delivery(3, 1, 2'000, 1)});
+    at(3'000);
+    ++index_;
+    at(3'000);
+    queue::Counters counters;
+    counters.sent = counters.received = counters.ready = counters.live_bytes = 3;
+    size_t compared = 0;
+    judge_.end([&](QueueId) { return ++compared, counters; });
+    EXPECT_EQ(compared, 1u);
+    EXPECT_TRUE(verdict_.good()) << words();
+}
+
 TEST_P(JudgeTest, wrong_counters) {
     send("a", 1);
     judge_.end([](QueueId) { return queue::Counters{}; });

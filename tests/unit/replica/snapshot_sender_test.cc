@@ -49,6 +49,7 @@ struct Sending : OneVoter {
                              Callback<void(Result<wire::Frame>)> done) {
             wire::SnapshotReply reply;
             reply.accepted = true;
+            reply.done = has_applied;
             reply.has_bodies = lacks != nullptr;
             reply.snapshot_index = state.applied;
             if (kind == wire::FrameKind::snapshot_chunk) {
@@ -80,12 +81,18 @@ struct Sending : OneVoter {
     }
 
     std::function<bool(const BodyRef&)> lacks;  // empty: the peer has no bodies at all
+    bool has_applied = false;                   // the peer has all entries of the snapshot
     std::vector<BodyRef> sent;
 };
 
 // Each chunk takes a round trip. A group with a hundred thousand empty messages once kept a majority from electing a
 // leader for 8 s.
 TEST_F(Sending, empty_messages_take_no_chunks) { EXPECT_EQ(chunks_for(100'000, 0), 1u); }
+
+TEST_F(Sending, a_peer_that_has_applied_the_snapshot_takes_no_chunk) {
+    has_applied = true;
+    EXPECT_EQ(chunks_for(10, 7), 0u);
+}
 
 TEST_F(Sending, small_messages_share_chunks) { EXPECT_LE(chunks_for(10'000, 1), 11u); }
 
