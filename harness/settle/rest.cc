@@ -21,17 +21,21 @@ bool balancers_redial(TestBed& bed) {
            bed.cluster().storage_machines().size() > tuning.linked_nodes_min;
 }
 
+int64_t links_made_on_demand(sim::Machine& machine) {
+    return static_cast<int64_t>(machine.env().metrics.counter("balancer_links_made_on_demand_total").value);
+}
+
 // Counts what has been done so far, by the words that describe it. At rest no count grows.
 std::map<std::string, int64_t> work_done(TestBed& bed, const std::vector<sim::Machine*>& machines, bool with_writes) {
     std::map<std::string, int64_t> done;
     const bool redials = balancers_redial(bed);
     for (sim::Machine* from : machines) {
-        const auto count = [from](const char* name) {
-            return static_cast<int64_t>(from->env().metrics.counter(name).value);
-        };
-        if (with_writes) done[from->name() + " writes batches"] = count("wal_batches_total");
+        if (with_writes) {
+            done[from->name() + " writes batches"] =
+                static_cast<int64_t>(from->env().metrics.counter("wal_batches_total").value);
+        }
         const std::string connects = from->name() + " connects to ";
-        if (redials) done[connects + "others"] = -count("balancer_links_made_on_demand_total");
+        if (redials) done[connects + "others"] = -links_made_on_demand(*from);
         for (const sim::Machine* to : machines) {
             done[connects + (redials ? "others" : to->name())] +=
                 static_cast<int64_t>(bed.world().fabric().streams_made(from->index(), to->index()));
@@ -134,9 +138,17 @@ void check_rest(TestBed& bed, Supervisor& supervisor, const std::vector<sim::Mac
     const Duration length = std::max(Duration::seconds(2), bed.cluster().shape().ping_interval * 4);
     const auto busy = [&]() -> std::string {
         const auto before = work_done(bed, machines, !leaders_may_move);
+        std::vector<int64_t> links;
+        if (balancers_redial(bed)) {
+            for (sim::Machine* machine : machines) links.push_back(links_made_on_demand(*machine));
+        }
         supervisor.wait(length);
         for (const auto& [what, count] : work_done(bed, machines, !leaders_may_move)) {
             if (count > before.at(what)) return what + ", though no client asks for anything";
+        }
+        for (size_t i = 0; i < links.size(); ++i) {
+            if (links_made_on_demand(*machines[i]) > links[i])
+                bed.tell("rest", machines[i]->name() + " redials, which its small limits excuse");
         }
         return {};
     };

@@ -81,8 +81,9 @@ void Newcomers::wait(Visit& visit) {
                                                              hostile::RawConnection::Login::whole);
     visit.waiting->ask(request, [this](Result<wire::Response> response) {
         const ErrorCode code = error_of(response).code;
-        if (code == ErrorCode::ok && !has_message(response))
-            refused_(Error(ErrorCode::overloaded, "its poll did not wait"));
+        if (has_message(response))
+            return env_.log.write(LogLevel::info, {"newcomer", "got_message"}, "gets a message from the empty queue");
+        if (code == ErrorCode::ok) refused_(Error(ErrorCode::overloaded, "its poll did not wait"));
         if (code == ErrorCode::overloaded || code == ErrorCode::outcome_unknown) refused_(error_of(response));
     });
 }
