@@ -7,7 +7,7 @@ namespace quern::harness {
 
 // Returns whether this program was built with planted bugs.
 bool planted_bugs_built();
-// Activates a planted bug; `none` deactivates it. For any other bug planted_bugs_built() must hold.
+// Activates a planted bug; `none` deactivates all. For any other bug planted_bugs_built() must hold.
 void plant(PlantedBug bug);
 
 }  // namespace quern::harness

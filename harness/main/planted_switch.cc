@@ -10,7 +10,10 @@ namespace quern::harness {
 
 bool planted_bugs_built() { return true; }
 
-void plant(PlantedBug bug) { active_planted_bug = bug; }
+void plant(PlantedBug bug) {
+    if (bug == PlantedBug::none) active_planted_bugs = {};
+    active_planted_bugs.at(static_cast<size_t>(bug)) = true;
+}
 
 #else
 

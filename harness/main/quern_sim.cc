@@ -64,7 +64,7 @@ int main(int argc, char** argv) {
     std::string bug;
     for (const char* command : {"run", "verify", "replay", "shrink", "view", "causality"}) {
         app.get_subcommand(command)->add_option("--bug", bug,
-                                                "enable this bug (quern-sim-planted and quern-sim-drawn only)");
+                                                "enable these bugs, A,B (quern-sim-planted and quern-sim-drawn only)");
     }
     HuntCommand hunt(app);
     cli::accept_typed_values(app);
@@ -74,7 +74,7 @@ int main(int argc, char** argv) {
         return app.exit(error) == 0 ? 0 : exit_usage;
     }
     if (hunt.parsed()) return hunt.run(argv);
-    if (!bug.empty() && !plant_named(bug)) return exit_usage;
+    if (!bug.empty() && !std::ranges::all_of(CLI::detail::split(bug, ','), plant_named)) return exit_usage;
     note_invocation(argv[0], bug);
     if (chosen) return chosen();
     const std::optional<RunPlan> plan = find_plan(source);

@@ -12,8 +12,9 @@ namespace {
 bool plant_from_environment() {
     const char* name = std::getenv("QUERN_PLANTED_BUG");
     if (name == nullptr) return false;
-    active_planted_bug = planted_bug_named(name);
-    if (active_planted_bug != PlantedBug::none) return true;
+    const PlantedBug bug = planted_bug_named(name);
+    active_planted_bugs.at(static_cast<size_t>(bug)) = true;
+    if (bug != PlantedBug::none) return true;
     std::fprintf(stderr, "quernd-planted: there is no planted bug %s\n", name);
     std::exit(2);
 }

@@ -3,7 +3,7 @@
 namespace quern {
 
 #ifdef QUERN_PLANTED_BUGS
-PlantedBug active_planted_bug = PlantedBug::none;
+std::array<bool, planted_bugs.size() + 1> active_planted_bugs{};
 #endif
 
 }  // namespace quern

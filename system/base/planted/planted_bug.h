@@ -12,11 +12,11 @@
 namespace quern {
 
 // Set by the harness between runs. A process runs one simulated world at a time.
-extern PlantedBug active_planted_bug;
+extern std::array<bool, planted_bugs.size() + 1> active_planted_bugs;
 
 }  // namespace quern
 
-#define PLANTED(name) (::quern::active_planted_bug == ::quern::PlantedBug::name)
+#define PLANTED(name) (::quern::active_planted_bugs[static_cast<size_t>(::quern::PlantedBug::name)])
 #else
 #define PLANTED(name) false
 #endif
