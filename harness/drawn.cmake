@@ -1,7 +1,7 @@
 # The simulator with mutants (harness/drawn). `quern-sim hunt --drawn` writes a copy of each module into one of these files,
 # and then builds the program. Together they replace the `simulated_libraries` of planted.cmake.
 set(simulated_modules base raft queue metadata storage wire link replica/peers replica/group replica/service
-                      replica/transfer replica/host balancer client sqs door node backup)
+                      replica/transfer replica/host balancer client sqs topic sns door node backup)
 foreach(room ${simulated_modules})
     string(REPLACE "/" "_" name ${room})
     set(copy ${CMAKE_BINARY_DIR}/drawn/${name}.cc)
