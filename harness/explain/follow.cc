@@ -199,18 +199,25 @@ std::string Follow::effects(const AppliedCommand& what) const {
     } else if (const auto* received = std::get_if<queue::ReceiveReply>(&result)) {
         for (const queue::Delivery& d : received->deliveries) {
             if (!wanted(d.seq)) continue;
-            text += fmt::format(" leases {}/{} for the {}th time", d.seq.value, d.epoch.value, d.receive_count);
+            text += fmt::format(" leases {}/{} (receive {})", d.seq.value, d.epoch.value, d.receive_count);
         }
     }
+    const auto outcome = [](const auto* reply, size_t entry) {
+        return reply != nullptr && entry < reply->results.size() ? error_name(reply->results[entry]) : "refused";
+    };
     if (const auto* deletion = std::get_if<queue::Delete>(&command.operation)) {
-        for (const queue::Receipt& r : deletion->receipts) {
-            if (wanted(r.seq)) text += fmt::format(" deletes {}/{}", r.seq.value, r.epoch.value);
+        for (size_t i = 0; i < deletion->receipts.size(); ++i) {
+            const queue::Receipt& r = deletion->receipts[i];
+            if (!wanted(r.seq)) continue;
+            text += fmt::format(" deletes {}/{} ({})", r.seq.value, r.epoch.value,
+                                outcome(std::get_if<queue::DeleteReply>(&result), i));
         }
     } else if (const auto* change = std::get_if<queue::ChangeVisibility>(&command.operation)) {
-        for (const queue::VisibilityChange& c : change->changes) {
+        for (size_t i = 0; i < change->changes.size(); ++i) {
+            const queue::VisibilityChange& c = change->changes[i];
             if (!wanted(c.receipt.seq)) continue;
-            text += fmt::format(" leases {}/{} for {} ms more", c.receipt.seq.value, c.receipt.epoch.value,
-                                c.visibility_ms);
+            text += fmt::format(" leases {}/{} for {} ms more ({})", c.receipt.seq.value, c.receipt.epoch.value,
+                                c.visibility_ms, outcome(std::get_if<queue::ChangeVisibilityReply>(&result), i));
         }
     } else if (std::holds_alternative<queue::Purge>(command.operation) && command.queue == queue_) {
         text += " purges the queue";

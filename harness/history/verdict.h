@@ -14,12 +14,14 @@ struct Violation {
     int64_t at_ns = 0;
 };
 
-// Keeps the first `kept_max` violations and only counts the others.
+// Keeps the first `kept_max` violations and only counts the others, and those that repeat the one before.
 class Verdict {
 public:
     void add(std::string invariant, std::string text, int64_t at_ns) {
         ++count_;
-        if (violations_.size() < kept_max) {
+        const bool repeats =
+            !violations_.empty() && violations_.back().at_ns == at_ns && violations_.back().text == text;
+        if (!repeats && violations_.size() < kept_max) {
             violations_.push_back({std::move(invariant), std::move(text), at_ns});
         }
     }

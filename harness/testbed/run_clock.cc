@@ -38,8 +38,8 @@ void RunClock::follow_story() {
     world_.trace().set_sink([this](const std::string& line) {
         const bool wanted = !options_.until_word.empty();
         if (wanted && line.find(options_.until_word) != std::string::npos) until_word_seen_ = true;
-        const bool disk = line.find(" disk ") != std::string::npos;
-        if (!disk || options_.verbose) options_.story(line);
+        const size_t after_machine = line.find(' ', line.find(' ') + 1);
+        if (line.find(" disk ") != after_machine || options_.verbose) options_.story(line);
     });
 }
 

@@ -40,7 +40,7 @@ std::string followed(const FollowTarget& target) {
 TEST(Follow, a_message_from_its_send_to_its_delete) {
     const std::string text = followed(*FollowTarget::message("q0/1"));
     for (const char* part : {"client is told: c1#0 send", "s1 group", "s2 group", "s3 group", "stores 1 (ok)",
-                             "leases 1/1 for the 1th time", "client is told: c1#1 receive", "deletes 1/1"}) {
+                             "leases 1/1 (receive 1)", "client is told: c1#1 receive", "deletes 1/1 (ok)"}) {
         EXPECT_NE(text.find(part), std::string::npos) << part << "\n" << text;
     }
     EXPECT_EQ(text.find("c1#3"), std::string::npos) << text;
