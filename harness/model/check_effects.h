@@ -15,6 +15,8 @@ struct EffectOptions {
     CheckOptions history;
     // False if long polls may displace each other at a leader, or timers run much too fast.
     bool polls_last = true;
+    // Set if a balancer's attempts are so short that it repeats some without a fault.
+    std::optional<Duration> short_attempt{};
 };
 
 // The journal's times must be those of the history. Only queues that the history creates are checked.

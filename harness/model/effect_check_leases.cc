@@ -192,9 +192,16 @@ void EffectCheck::check_were_delivered() const {
                 lossy.push_back(*next);
                 explained = explains(*next);
             }
-            // A receive begins again if all its messages are gone before it can return them.
+            // A receive begins again if all its messages are gone before it can return them, or if its leases have
+            // expired when the balancer repeats it (docs/concepts/guarantees.md).
+            const int64_t asked_ms = logged.request.visibility_ms;
+            const Duration lease = Duration::milliseconds(
+                asked_ms >= 0 ? asked_ms : own.journal->attributes[logged.attributes].visibility_ms);
             const auto began_again = [&, &partition = own](const Operation* op) {
-                return op->returned_ns >= logged.at_ns && explains(op) && may_be_gone(partition, logged, *op, {});
+                if (op->returned_ns < logged.at_ns || !explains(op)) return false;
+                const Duration took = Duration::nanoseconds(op->returned_ns - op->invoked_ns);
+                return (options_.short_attempt && took >= std::max(*options_.short_attempt, lease)) ||
+                       may_be_gone(partition, logged, *op, {});
             };
             if (explained || std::ranges::any_of(story_.receives, began_again)) continue;
             return report_at("Q32",

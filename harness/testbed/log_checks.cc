@@ -30,7 +30,10 @@ void check_against_logs(TestBed& bed, const HistoryIndex& index, const CheckOpti
         if (!op.ok() || !op.at.index) continue;
         if (const GroupJudge* judge = bed.auditor().judge(op.at.group)) judge->check_answer(op);
     }
-    check_effects(index, bed.auditor().journal(), {options, polls_last(bed.plan(), faults)}, bed.verdict());
+    EffectOptions effects{options, polls_last(bed.plan(), faults)};
+    const Duration attempt = bed.cluster().shape().tuning.attempt_timeout;
+    if (attempt < usual_tuning.attempt_timeout) effects.short_attempt = attempt;
+    check_effects(index, bed.auditor().journal(), effects, bed.verdict());
 }
 
 }  // namespace quern::harness

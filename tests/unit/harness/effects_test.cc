@@ -228,6 +228,25 @@ TEST(ReceiveEffects, a_lease_reaches_its_client_unless_the_response_was_lost) {
     EXPECT_EQ(h.violated(), "");
 }
 
+TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease) {
+    const auto violated = [](int64_t lease_ms, std::optional<Duration> attempt) {
+        LoggedHistory h;
+        h.logged_send(10, "a", 1);
+        h.visibility = lease_ms;
+        const Operation unseen = h.receive(20, "a", 1, 1);
+        h.history.operations.pop_back();
+        h.log_receive(unseen);
+        Operation& op = h.receive(200, "a", 1, 2);
+        op.invoked_ns = unseen.invoked_ns;
+        h.log_receive(op);
+        return h.violated({{}, true, attempt});
+    };
+    EXPECT_EQ(violated(50, Duration::milliseconds(100)), "");
+    EXPECT_EQ(violated(50, Duration::milliseconds(300)), "Q32");
+    EXPECT_EQ(violated(50, std::nullopt), "Q32");
+    EXPECT_EQ(violated(500, Duration::milliseconds(100)), "Q32");
+}
+
 TEST(ReceiveEffects, over_limit_needs_that_many_leases) {
     LoggedHistory h;
     h.history.operations[0].attributes.leased_messages_max = 1;
