@@ -109,7 +109,11 @@ void Run::heal() {
     crew_.stop();
     for (const auto& workload : workloads_) workload->stop();
     reach(Stage::stopped);
-    if (plan_.bare_quorum != 0) check_bare_quorum(bed_, faults_, supervisor_);
+    if (plan_.bare_quorum != 0 && check_bare_quorum(bed_, faults_, supervisor_) && plan_.probes != 0) {
+        ++bed_.tallies()["bare_quorums.probed"];
+        settling_.await_answers();
+        settling_.probe();
+    }
     std::vector<sim::Machine*> machines = choose_core(bed_, faults_);
     supervisor_.keep_up(machines);
     std::string names;

@@ -38,12 +38,12 @@ struct BareQuorum {
 
 }  // namespace
 
-void check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor) {
+bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor) {
     const std::vector<sim::Machine*>& storage = bed.cluster().storage_machines();
     BareQuorum core{bed, storage};
     std::erase_if(core.machines,
                   [&](const sim::Machine* one) { return faults.damaged(*one) || faults.swaps_disk(one->name()); });
-    if (!core.suffices()) return;
+    if (!core.suffices()) return false;
     const uint64_t first = bounded(draw(bed.plan().seed, Concern::core, 0, 4), storage.size());
     std::string down;
     std::vector<sim::Machine*> spared;
@@ -76,7 +76,10 @@ void check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervis
         return fmt::format("group {} has a majority of each voter set, but makes no progress without{}",
                            waiting.front().value, down);
     };
-    supervisor.eventually("L38", stuck, Duration::seconds(60), Duration::milliseconds(50));
+    if (!supervisor.eventually("L38", stuck, Duration::seconds(60), Duration::milliseconds(50))) return false;
+    return core.suffices() && std::ranges::all_of(bed.cluster().groups(), [&bed](GroupId group) {
+               return static_cast<bool>(bed.auditor().decisions().committed(group).index);
+           });
 }
 
 }  // namespace quern::harness

@@ -7,6 +7,7 @@ namespace quern::harness {
 
 // Ends the faults, heals as few storage nodes as those majorities need, and kills the others. They stay down until every
 // group has a leader, has committed its whole log and has left any joint configuration, or the verdict is given.
-void check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor);
+// Returns true if every group has such a quorum then, so that clients must be served.
+bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor);
 
 }  // namespace quern::harness

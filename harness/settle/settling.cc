@@ -60,7 +60,6 @@ void Settling::pass_barrier() {
 }
 
 void Settling::probe() {
-    uint32_t count = 0;
     const bool crowded = is_memory_crowded(bed_.cluster());
     struct Route {
         WorkClient* client = nullptr;
@@ -71,8 +70,8 @@ void Settling::probe() {
     const auto send = [&](WorkClient& client, std::optional<size_t> endpoint) {
         PlannedOperation planned;
         planned.kind = OpKind::send;
-        planned.ordinal = first_probe_ordinal + count;
-        planned.queue = count++ % static_cast<uint64_t>(bed_.plan().queues);
+        planned.ordinal = first_probe_ordinal + probes_;
+        planned.queue = probes_++ % static_cast<uint64_t>(bed_.plan().queues);
         planned.bodies.emplace_back().size_bytes = 32;
         auto judge = [this, crowded, left, &client, endpoint](const Operation& op) {
             // Other judges know whether these are true.

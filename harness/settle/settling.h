@@ -54,6 +54,7 @@ private:
     LeaderWatch leaders_;
     FeatureSettling features_;
     std::unique_ptr<Drain> drain_;
+    uint32_t probes_ = 0;
 };
 
 }  // namespace quern::harness
