@@ -28,6 +28,58 @@ bool repeats_itself(std::string_view bytes) {
     return false;
 }
 
+// Returns a request of each type, once for each action that docs/operating/users.md requires for it.
+std::vector<std::pair<Action, wire::Operation>> requests_by_action(const std::string& user) {
+    using enum Action;
+    std::vector<std::pair<Action, wire::Operation>> all = {
+        {send, wire::SendRequest{{queue::SendEntry{}}}},
+        {receive, wire::ReceiveRequest{1, 0, 0}},
+        {delete_message, wire::DeleteRequest{{wire::ReceiptBytes{}}}},
+        {change_visibility, wire::ChangeVisibilityRequest{{{wire::ReceiptBytes{}, 0}}}},
+        {purge, wire::PurgeRequest{}},
+        {peek, wire::PeekRequest{}},
+        {get_attributes, wire::QueueStatusRequest{}},
+        {get_attributes, wire::ExplainRequest{}},
+        {set_attributes, wire::SetAttributesRequest{{}, 1}},
+        {set_attributes, wire::TagQueueRequest{{}, {"absent"}}},
+        {create_queue, wire::CreateQueueRequest{}},
+        {delete_queue, wire::DeleteQueueRequest{}},
+        {receive, wire::StartRedriveRequest{}},
+        {delete_message, wire::StartRedriveRequest{}},
+        {send, wire::StartRedriveRequest{{user + "-other"}}},
+        {receive, wire::CancelRedriveRequest{1}},
+        {delete_message, wire::CancelRedriveRequest{1}},
+        {receive, wire::ChangeSubscriptionRequest{std::make_shared<metadata::ChangeSubscription>()}},
+        {purge, wire::DiscardBacklogRequest{}},
+        {observe, wire::ClusterStatusRequest{}},
+    };
+    const std::vector<wire::Operation> of_administrators = {
+        wire::ListQueuesRequest{"", "", 1, "123456789012"},
+        wire::CreateUserRequest{user + "-other", ""},
+        wire::DeleteUserRequest{user},
+        wire::ListUsersRequest{},
+        wire::GrantRequest{user, {metadata::Effect::allow, metadata::all_actions, ""}},
+        wire::AddKeyRequest{user},
+        wire::RemoveKeyRequest{user, "absent"},
+        wire::SetShareRequest{user},
+        wire::SetOwnerRequest{user},
+        wire::TransferLeaderRequest{GroupId(1), NodeId(1)},
+        wire::SetNodeStateRequest{{NodeId(1)}},
+        wire::SetClusterRequest{},
+        wire::MoveQueueRequest{GroupId(1)},
+        wire::UpkeepRequest{},
+        wire::RestoreUserRequest{std::make_shared<metadata::RestoreUser>()},
+        wire::RestoreQueueRequest{std::make_shared<metadata::RestoreQueue>()},
+        wire::RestoreMessagesRequest{},
+        wire::CutRequest{},
+    };
+    for (const wire::Operation& operation : of_administrators) all.emplace_back(administer, operation);
+    std::set<size_t> types;
+    for (const auto& [action, operation] : all) types.insert(operation.index());
+    QUERN_ASSERT_MSG(types.size() == std::variant_size_v<wire::Operation>, "a type of request is missing here");
+    return all;
+}
+
 }  // namespace
 
 wire::CreateUserResponse Tours::new_key(wire::Operation operation) {
@@ -99,21 +151,9 @@ void Tours::keys() {
 
 // Tries some actions on the tour's queue. None of them changes what the others are answered.
 void Tours::try_actions(client::Client& guest, metadata::ActionSet allowed) {
-    const std::pair<Action, wire::Operation> all[] = {
-        {Action::send, wire::SendRequest{{queue::SendEntry{}}}},
-        {Action::receive, wire::ReceiveRequest{1, 0, 0}},
-        {Action::delete_message, wire::DeleteRequest{{wire::ReceiptBytes{}}}},
-        {Action::change_visibility, wire::ChangeVisibilityRequest{{{wire::ReceiptBytes{}, 0}}}},
-        {Action::purge, wire::PurgeRequest{}},
-        {Action::get_attributes, wire::QueueStatusRequest{}},
-        {Action::set_attributes, wire::SetAttributesRequest{{}, 1}},
-        {Action::create_queue, wire::CreateQueueRequest{}},
-        {Action::peek, wire::PeekRequest{}},
-        {Action::administer, wire::ListUsersRequest{}},
-        {Action::administer, wire::SetOwnerRequest{name_}},
-        {Action::administer, wire::AddKeyRequest{name_}},
-        {Action::administer, wire::GrantRequest{name_, {metadata::Effect::allow, metadata::all_actions, ""}}},
-    };
+    constexpr size_t harmless = 11;  // the first ones
+    auto all = requests_by_action(name_);
+    all.resize(harmless);
     for (const auto& [action, operation] : all) {
         if (random_.below(2) == 0) continue;
         call(guest, operation, {(allowed & action_bit(action)) != 0 ? ErrorCode::ok : ErrorCode::access_denied});
@@ -156,6 +196,22 @@ void Tours::permissions() {
     queue_id_ = gone;
     call(user, wire::PeekRequest{}, {ErrorCode::queue_does_not_exist});
     queue_id_ = {};
+    ask(wire::DeleteUserRequest{name_});
+}
+
+// A user who lacks one action is refused every request that needs it.
+void Tours::missing_permission() {
+    const wire::CreateUserResponse key = new_key(wire::CreateUserRequest{name_, ""});
+    ask<wire::QueueResponse>(wire::CreateQueueRequest{});
+    const auto all = requests_by_action(name_);
+    const Action missing = all[random_.below(all.size())].first;
+    const metadata::ActionSet others = (metadata::queue_actions | action_bit(Action::observe)) & ~action_bit(missing);
+    ask(wire::GrantRequest{name_, {metadata::Effect::allow, others, ""}});
+    client::Client& user = guest(key.key_id, key.secret);
+    for (const auto& [action, operation] : all) {
+        if (action == missing) call(user, operation, {ErrorCode::access_denied});
+    }
+    ask<wire::QueueResponse>(wire::DeleteQueueRequest{});
     ask(wire::DeleteUserRequest{name_});
 }
 

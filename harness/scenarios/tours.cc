@@ -29,8 +29,9 @@ Tours::Tours(const Script& script)
       random_(draw(bed_.plan().seed, Concern::tours, 0, 0)) {}
 
 void Tours::work(sim::SimTime end, sim::SimTime last_start) {
-    constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::accounts, &Tours::records,
-                                &Tours::messages, &Tours::bounds,      &Tours::cluster,  &Tours::handshakes,
+    constexpr std::array all = {&Tours::keys,     &Tours::permissions, &Tours::missing_permission,
+                                &Tours::accounts, &Tours::records,     &Tours::messages,
+                                &Tours::bounds,   &Tours::cluster,     &Tours::handshakes,
                                 &Tours::frames,   &Tours::tokens};
     constexpr size_t conversations = 3;  // the last ones
     end_ = end;
@@ -52,6 +53,9 @@ wire::Request Tours::on_queue(wire::Operation operation) const {
     wire::Request request;
     request.queue_name = queue_;
     request.queue = queue_id_;
+    request.is_topic = std::holds_alternative<wire::ChangeSubscriptionRequest>(operation) ||
+                       std::holds_alternative<wire::DiscardBacklogRequest>(operation);
+    if (request.is_topic) request.queue_name.insert(0, 1, metadata::topic_mark);
     request.operation = std::move(operation);
     return request;
 }

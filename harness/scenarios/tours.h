@@ -28,6 +28,7 @@ private:
     // The tours.
     void keys();
     void permissions();
+    void missing_permission();
     void accounts();
     void records();
     void messages();
