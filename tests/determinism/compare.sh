@@ -16,13 +16,16 @@ shift
 failures=0
 jobs=1
 
-# Of the program after the seeds, with its words before it (env, setarch). On a busy machine, a slow build would
-# exceed the usual limit for a seed, and that changes the hash.
+# Of the program after the seeds, with its words before it (env, setarch). A campaign that fails has none. On a busy
+# machine, a slow build would exceed the usual limit for a seed.
 hash_of() {
-    local seeds=$1
+    local seeds=$1 result
     shift
-    "$@" run --seeds "$seeds" --jobs "$jobs" --seed-limit 1h --no-canary --json |
-        sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p'
+    if ! result=$("$@" run --seeds "$seeds" --jobs "$jobs" --seed-limit 1h --no-canary --json); then
+        echo "the campaign fails: $* run --seeds $seeds --no-canary" >&2
+        return
+    fi
+    sed -n 's/.*"trace_hash": *"\([0-9a-f]*\)".*/\1/p' <<<"$result"
 }
 
 first_difference() {
@@ -42,7 +45,7 @@ compare() {
     printf '%-24s %s\n' "$name" "${hash:-no hash}"
     [ -n "$hash" ] && [ "$hash" = "$expected" ] && return
     failures=$((failures + 1))
-    first_difference "$@"
+    [ -z "$hash" ] || first_difference "$@"
 }
 
 expected=$(hash_of "$seeds" "$reference")
