@@ -8,6 +8,7 @@
 #include "harness/invariants/durable_bodies.h"
 #include "system/base/checksum.h"
 #include "system/replica/group/group_replica.h"
+#include "system/storage/snapshot_file.h"
 
 namespace quern::harness {
 
@@ -52,6 +53,22 @@ void BodyAudit::applied(NodeId self, GroupId group, LogIndex index) {
     const uint64_t steps = turn_steps;  // the audit is not the node's work
     due_.contains({self, group}) ? check_loaded(self, group, index) : check_disk(self, group);
     turn_steps = steps;
+}
+
+void BodyAudit::check_snapshot_file(NodeId self, GroupId group) {
+    DurableLog& disk = cluster_.disk(self);
+    const auto is_safe = [&] {
+        const DurableLog::Group* log = disk.find(group);
+        if (log == nullptr || !log->snapshot) return true;
+        const std::string path = storage::snapshot_path(group, log->snapshot);
+        const sim::InodeRef file = cluster_.machine(self).disk().platter().find_durable(path);
+        return file && !file->dirty();
+    };
+    if (is_safe() || (damaged_ && damaged_(self))) return;
+    disk.look();
+    if (is_safe()) return;
+    cluster_.found("R14", fmt::format("{} has the snapshot {} in its log, but a power cut could take the file",
+                                      replica_name(self, group), disk.find(group)->snapshot.value));
 }
 
 void BodyAudit::check_disk(NodeId self, GroupId group) {

@@ -16,7 +16,8 @@ uint64_t hash_of(const raft::Message& m) {
     };
     add({static_cast<uint64_t>(m.kind), m.group.value, m.from.value, m.to.value, m.term.value, m.index.value,
          m.log_term.value, m.commit.value, m.hint_index.value, m.hint_term.value, m.context, flags});
-    for (const raft::Entry& entry : m.entries) add({entry.index.value, entry.term.value, entry.payload.size()});
+    for (const raft::Entry& entry : m.entries)
+        add({entry.index.value, entry.term.value, static_cast<uint64_t>(entry.kind), entry.payload.size()});
     return mix64(hash);
 }
 

@@ -124,6 +124,7 @@ void PromiseAudit::check_identity(NodeId self, GroupId group) {
 void PromiseAudit::check_recovery(NodeId self, GroupId group, const raft::Restored& restored) {
     cluster_.disk(self).look();
     const DurableLog::Group* log = cluster_.disk(self).find(group);
+    if (!cluster_.has_lost_disk(self)) cluster_.rules().recovered_vote({self, group}, restored.hard_state);
     const LogIndex snapshot = restored.snapshot.index;
     const bool empty = restored.entries.empty();
     const LogIndex first = empty ? snapshot.next() : restored.entries.front().index;

@@ -1,5 +1,7 @@
 #include "harness/audit/replica_auditor.h"
 
+#include <fmt/format.h>
+
 #include "harness/audit/turn_steps.h"
 #include "system/base/checksum.h"
 
@@ -121,6 +123,12 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     if (!cluster_.watching()) return;
     cluster_.record(self, group);
     cluster_.rules().applied({self, group}, {entry.index, entry.term, hash64(entry.payload.span()), rolling_hash});
+    DecisionRules& logs = cluster_.decisions();
+    if (!logs.tree(group).includes(logs.committed(group), {entry.term, entry.index})) {
+        cluster_.found("R6", fmt::format("{} applies entry {}, which is not committed", replica_name(self, group),
+                                         entry.index.value));
+    }
+    bodies_.check_snapshot_file(self, group);
     members_.applied(group, entry);
     if (group == metadata_group) {
         const replica::ReplicaHost* host = cluster_.host(self);

@@ -67,6 +67,15 @@ void RaftRules::vote(Who who, Term term, NodeId grantee) {
                             term.value));
 }
 
+void RaftRules::recovered_vote(Who who, const raft::HardState& state) {
+    const std::map<Term, NodeId>& votes = replica(who).votes;
+    if (votes.empty()) return;
+    const auto& [term, grantee] = *votes.rbegin();
+    if (state.term > term || state == raft::HardState{term, grantee}) return;
+    found("R8",
+          fmt::format("{} starts without its vote for s{} in term {}", replica_name(who), grantee.value, term.value));
+}
+
 void RaftRules::promise(Who who, bool kept, const std::string& text) {
     if (!kept) found("R7", replica_name(who) + " " + text);
 }

@@ -51,6 +51,8 @@ public:
     void leader_log(Who who, Term term, LogView log);
     // Checks R8 over all lives of the server.
     void vote(Who who, Term term, NodeId grantee);
+    // Checks R8 for the term and vote with which a server starts. Few restarts meet a second candidate of that term.
+    void recovered_vote(Who who, const raft::HardState& state);
     // R7: when a promise leaves a server, its disk must hold it. `kept` says whether it does, `text` what was
     // promised.
     void promise(Who who, bool kept, const std::string& text);

@@ -114,6 +114,26 @@ TEST_F(ReplicaAudits, a_death_is_declared_before_the_next_process_is_met) {
     EXPECT_TRUE(reports("R20", "has not noticed that the old one died"));
 }
 
+TEST_F(ReplicaAudits, only_a_committed_entry_is_applied) {
+    replica::ReplicaObserver& auditor = bed.auditor();
+    const raft::Status status = audited.core(leader, metadata_group)->status();
+    EXPECT_TRUE(good());
+    auditor.applied(leader, metadata_group, {status.commit.next(), status.term, raft::EntryKind::noop, {}}, 0);
+    EXPECT_TRUE(reports("R6", "which is not committed"));
+}
+
+TEST_F(ReplicaAudits, a_replica_starts_with_its_last_vote) {
+    PromiseAudit audit(audited, 0);
+    raft::Restored restored;
+    restored.hard_state = {Term(5), leader};
+    audited.rules().vote({follower, metadata_group}, Term(5), leader);
+    audit.check_recovery(follower, metadata_group, restored);
+    EXPECT_TRUE(good());
+    restored.hard_state.voted_for = {};
+    audit.check_recovery(follower, metadata_group, restored);
+    EXPECT_TRUE(reports("R8", "starts without its vote"));
+}
+
 TEST_F(ReplicaAudits, a_damaged_replica_votes_as_if_its_log_were_whole) {
     const raft::Status before = audited.core(follower, metadata_group)->status();
     faults.note_damage(audited.machine(follower));
