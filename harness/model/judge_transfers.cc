@@ -11,6 +11,12 @@ namespace {
 
 using Leaving = ReferenceQueue::Message::Leaving;
 
+// Returns a queue's name without its account and region; empty if no node can tell.
+std::string bare_name(const Journal& journal, QueueId id) {
+    const std::optional<JournalName> known = id && journal.name_of ? journal.name_of(id) : std::nullopt;
+    return known ? known->name.substr(known->name.rfind(':') + 1) : "";
+}
+
 }  // namespace
 
 void GroupJudge::transfer(QueueId id, ReferenceQueue& queue, const queue::Command& command, const queue::Reply& reply) {
@@ -65,6 +71,11 @@ void GroupJudge::check_redriven(ReferenceQueue& queue, const queue::BeginTransfe
                                 const std::vector<MessageSeq>& taken) {
     ReferenceQueue::Redrive& redrive = queue.redrive;
     if (redrive.id != begin.redrive) return found("Q30", "a redrive that is over takes messages");
+    const std::string& destination = redrive.asked.destination;
+    const std::string wanted = destination.empty() ? bare_name(effects_.journal, begin.source) : destination;
+    const std::string target = bare_name(effects_.journal, begin.target);
+    if (!wanted.empty() && !target.empty() && target != wanted)
+        found("Q30", fmt::format("a redrive takes messages to {} instead of {}", target, wanted));
     if (const int64_t rate = redrive.asked.per_second; rate != 0) {
         const bool is_early = time_.ms < redrive.due_ms;
         redrive.due_ms = std::max(redrive.due_ms, time_.ms - 3000) + std::ssize(taken) * 1000 / rate;

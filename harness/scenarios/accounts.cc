@@ -140,6 +140,9 @@ void Accounts::visit() {
             (!undisturbed_before_drill(bed_.plan(), faults_.faults()) || bed_.disturbances().awaits_barrier()))
             return;
         ++bed_.tallies()[fmt::format("accounts.{}", error_name(code))];
+        // A client also says `unauthenticated` if it was let in, and the server's proof does not fit its secret.
+        if (expected == ErrorCode::unauthenticated && error.detail.find("could not prove") != std::string::npos)
+            return bed_.found("Q19", caller.arn() + " has logged in with a wrong secret");
         if (code == expected) return;
         bed_.found("Q19", fmt::format("{} by {} on {} ends with {}, not {}; the policy is {}",
                                       iam::action_names.at(static_cast<size_t>(asked)), caller.arn(),

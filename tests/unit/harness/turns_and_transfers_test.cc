@@ -99,6 +99,19 @@ TEST(RedriveBatches, return_dead_letters_to_their_own_source) {
     }
 }
 
+TEST(RedriveBatches, go_to_the_requested_queue) {
+    for (const std::string destination : {"q8", "q9"}) {
+        TurnLog log;
+        log.effects.journal.name_of = [](QueueId id) {
+            return std::optional(JournalName{"q" + std::to_string(id.value), id});
+        };
+        log.send();
+        log.start_redrive(destination);
+        log.redrive({MessageSeq(1)});
+        EXPECT_EQ(log.violation(), destination == "q8" ? "" : "Q30: a redrive takes messages to q8 instead of q9");
+    }
+}
+
 TEST(RedriveBatches, keep_the_order_of_a_fifo_group) {
     for (const uint64_t first : {1U, 2U}) {
         QueueAttributes attributes;
