@@ -293,7 +293,7 @@ Result<void> check_key_of_earlier_backups(Store& store) {
 // Returns the manifest as far as it is known before the cut. Its founding is that of the store's latest backup.
 Result<Manifest> begin_manifest(ClusterId cluster, Store& store) {
     Result<Manifest> last = get_manifest(store);
-    if (!last && last.error().code != ErrorCode::not_found) return last;
+    if (!last && (last.error().code != ErrorCode::not_found || PLANTED(backup_needs_an_earlier_one))) return last;
     if (!last) {
         if (const Result<void> same = check_key_of_earlier_backups(store); !same) return fail(same.error());
         return Manifest{cluster, {}};

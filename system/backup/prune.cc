@@ -8,6 +8,7 @@
 
 #include "system/backup/contents.h"
 #include "system/base/number_text.h"
+#include "system/base/planted/planted_bug.h"
 
 namespace quern::backup {
 
@@ -144,7 +145,7 @@ Result<std::vector<StoredFile>> Prune::find_unneeded_files() {
     bool is_running = false;
     std::erase_if(*files, [&](const StoredFile& file) {
         if (const auto until = needed_until_.find(file.name); until != needed_until_.end())
-            return until->second >= oldest_kept_;
+            return PLANTED(prune_takes_oldest_kept) ? until->second > oldest_kept_ : until->second >= oldest_kept_;
         const bool is_ours = is_data_name(file.name);
         is_running = is_running || (is_ours && file.modified >= running_since && options_.grace_ms > 0);
         return !is_ours;

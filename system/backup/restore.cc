@@ -8,6 +8,7 @@
 #include "system/backup/differences.h"
 #include "system/backup/send_order.h"
 #include "system/base/partial_failure.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/restored_ids.h"
 #include "system/metadata/secret_box.h"
 #include "system/metadata/topics.h"
@@ -364,7 +365,7 @@ Result<void> Restore::fill(std::vector<queue::SavedMessage>& messages) {
     std::string content;
     for (queue::SavedMessage& message : messages) {
         Filling& filling = fillings_.at(contents_.whole_of(message.id.queue).id);
-        if (!message.recipients.empty())
+        if (!message.recipients.empty() && !PLANTED(restored_topic_has_new_ids))
             keep_identity(message, filling.without_lead(message.sent), contents_.manifest().cluster, cluster_, content);
         filling.last = filling.last.next();
         message.id = {filling.id, filling.last};

@@ -156,6 +156,7 @@ Result<void> Resend::for_each_page(const std::function<Result<void>(Outgoings)>&
             for (const queue::SavedMessage& message : messages) {
                 if (++number > options_.skip) page.push_back(outgoing_of(message, number));
             }
+            if (PLANTED(backup_send_reverses)) std::ranges::reverse(page);
             return visit(page);
         },
         &source_);

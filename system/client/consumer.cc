@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "system/base/planted/planted_bug.h"
+
 namespace quern::client {
 
 Consumer::Consumer(Client& client, ConsumerOptions options, ConsumerHandler& handler)
@@ -74,6 +76,7 @@ void Consumer::received(uint64_t poll, Result<wire::ReceiveResponse> response) {
 void Consumer::deliver(std::vector<wire::ReceivedMessage> messages) {
     const size_t late =
         std::erase_if(messages, [this](const wire::ReceivedMessage& message) { return leases_.outdated(message); });
+    if (PLANTED(consumer_polls_too_early)) poll_more();
     leases_.hold(messages);
     poll_more();
     const bool in_order = options_.keep_group_order && metadata::is_fifo_name(options_.queue);

@@ -76,7 +76,7 @@ std::vector<QueueId> QueueParts::in_turn(Instant now) {
     std::rotate(ids.begin(), ids.begin() + static_cast<ptrdiff_t>(turns_ / 2 % ids.size()), ids.end());
     if (turns_++ % 2 == 0)
         std::stable_partition(ids.begin(), ids.end(), [this](QueueId id) { return known_.parts.is_closing(id); });
-    if (!avoided_.empty())
+    if (!avoided_.empty() && !PLANTED(receive_waits_for_its_partition))
         std::stable_partition(ids.begin(), ids.end(), [&](QueueId id) { return !is_avoided(id, now); });
     return ids;
 }

@@ -112,7 +112,7 @@ void Links::look_further() {
 void Links::expect_answer(size_t endpoint, size_t bytes) {
     Slot& slot = slots_[endpoint];
     ++slot.expected;
-    if (slots_.size() == 1) return;  // there is nobody else to ask
+    if (slots_.size() == 1 || PLANTED(request_keeps_silent_balancer)) return;  // there is nobody else to ask
     if (slot.silence.pending()) {
         if (slot.link->heard() <= slot.asked) return;  // the answer to an earlier request is still waited for
         slot.silences -= std::min(slot.silences, 1u);
@@ -133,7 +133,7 @@ void Links::judge_silence(Slot& slot) {
         slot.silence.start(env_.clock.now() + slot.patience, [this, &slot] { judge_silence(slot); });
     } else {
         slot.silences = std::min(slot.silences + 1, doublings_max);
-        ping(slot, env_.clock.now() + slot.patience);
+        ping(slot, (PLANTED(pong_not_awaited) ? slot.asked : env_.clock.now()) + slot.patience);
     }
 }
 

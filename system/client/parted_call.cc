@@ -23,10 +23,12 @@ void PartedCall::ask(QueueId part, wire::Operation operation, ClusterTime expire
 // longer than any cache may lag is known to all balancers, and that serves the same purpose.
 void PartedCall::offer(QueueId part, wire::Operation operation, ClusterTime expires) {
     const bool sends = std::holds_alternative<wire::SendRequest>(operation);
+    if (!sends && PLANTED(receive_waits_for_its_partition)) return ask(part, std::move(operation), expires);
     const bool confirms = sends && part == queue_->id() && !queue_->is_confirmed();
     confirms_if_leaderless_ = confirms ? queue_->parts().version : CatalogueVersion{};
     const Duration patience = confirms ? usual_tuning.cache_lease * 5 / 4 : calls_.env().tuning.leaderless_patience;
     const size_t choices = sends ? queue_->parts().open_count() : queue_->parts().all.size();
+    if (sends && PLANTED(send_waits_for_its_partition)) return ask(part, std::move(operation), expires);
     start_part_call(part, std::move(operation), expires, choices > 1 ? patience : Duration::zero());
 }
 

@@ -41,7 +41,8 @@ Producer::Producer(Client& client, ProducerOptions options)
 
 bool Producer::send(OutgoingMessage message, Done done) {
     const size_t size = message.content.size();
-    if (messages_ >= options_.messages_max || bytes_ + size > options_.bytes_max) return false;
+    const size_t messages_max = options_.messages_max + (PLANTED(producer_takes_one_more) ? 1 : 0);
+    if (messages_ >= messages_max || bytes_ + size > options_.bytes_max) return false;
     ++messages_;
     bytes_ += size;
     gathered_bytes_ += size;

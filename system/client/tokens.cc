@@ -30,7 +30,7 @@ Token Tokens::begin(ClusterTime expires) {
     token.session = current_;
     token.seq = session.next_seq++;
     if (PLANTED(token_drawn_twice) && session.under_way.empty() && token.seq % 16 == 0) --token.seq;
-    token.acked_below = low(session);
+    token.acked_below = PLANTED(busy_client_never_acks) ? 0 : low(session);
     if (session.under_way.empty()) token.acked_below = token.seq;
     token.expires = expires;
     session.under_way.insert(token.seq);

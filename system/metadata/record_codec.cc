@@ -2,6 +2,7 @@
 
 #include "system/base/attribute_bytes.h"
 #include "system/base/limits.h"
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/conditions.h"
 #include "system/metadata/topic_codec.h"
 #include "system/metadata/topics.h"
@@ -321,6 +322,7 @@ UserRecord read_user(RecordReader& reader) {
     }
     record.version = CatalogueVersion(reader.u64());
     if (reader.version() >= 2) record.share = reader.u8();
+    if (PLANTED(share_not_read_back)) record.share = UserRecord{}.share;
     if (record.share < 1 || record.share > 100) reader.reject();
     return record;
 }

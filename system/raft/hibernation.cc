@@ -22,6 +22,7 @@ bool Raft::may_hibernate() const {
         return false;
     }
     const LogIndex last = log_.last();
+    if (PLANTED(idle_group_stays_awake)) return false;
     if (!is_leader() || transfer_to_ || !reads_.empty() || !own_term_committed()) return false;
     if (commit_ != last || emitted_ != last || persisted_ != last) return false;
     return std::all_of(peers_.begin(), peers_.end(), [this, last](const Progress& peer) {

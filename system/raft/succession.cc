@@ -28,6 +28,7 @@ Duration Raft::draw_below(Duration span) {
 
 void Raft::link_changed(NodeId peer, LinkChange change, Instant now) {
     advance_time(now);
+    if (PLANTED(sleeper_resigns_over_link) && hibernating_ && is_leader()) return step_down(now);
     if (hibernating_ && (is_leader() ? find_peer(peer) != nullptr : leader_ == peer)) wake();
     if (is_leader()) return;
     if (change == LinkChange::gone && leader_ == peer) leader_is_gone();
@@ -76,7 +77,7 @@ void Raft::end_hurry() {
 void Raft::arm_followers_deadline() {
     constexpr int64_t others = 3;
     const Duration head_start = options_.successor_head_start;
-    election_deadline_ = now_ + patience_;
+    election_deadline_ = now_ + (PLANTED(follower_waits_two_timeouts) ? options_.election_timeout * 2 : patience_);
     if (named_in_ != hard_.term) election_deadline_ = election_deadline_ + head_start + draw_below(head_start * others);
 }
 

@@ -1,4 +1,5 @@
 // Leadership transfer: thesis 3.10.
+#include "system/base/planted/planted_bug.h"
 #include "system/raft/raft.h"
 
 namespace quern::raft {
@@ -31,7 +32,7 @@ void Raft::on_timeout_now(const Message& request) {
     if (is_leader()) return;
     const bool willing = may_campaign();
     become_follower(hard_.term, request.from);
-    if (willing) start_election(true);
+    if (willing && !PLANTED(transfer_target_waits)) start_election(true);
 }
 
 // Steps down, since our removal is committed, and tells the voter that is furthest to campaign. Under load none

@@ -270,7 +270,7 @@ void GroupCall::next_attempt(NextStep next, NodeId hint) {
         if (hops_++ >= context_.env.tuning.hops_max) return wait_then_ask();
         // This balancer may not reach the leader, while the node that named it does. That node may be the relay itself.
         const NodeId between = asked_.relay ? asked_.relay : asked_.node;
-        if (!reaches(hint, now) && hint != between) return ask({hint, between}, now);
+        if (!reaches(hint, now) && hint != between && !PLANTED(relays_never_used)) return ask({hint, between}, now);
         hint_ = hint;
     }
     ask_next(now);
@@ -284,7 +284,7 @@ bool GroupCall::reaches(NodeId node, Instant now) const {
 
 // Returns the direct way, unless the answer would come too late on it and another replica is near enough to relay.
 Route GroupCall::route_to(NodeId node, Instant now) const {
-    if (reaches(node, now)) return {node};
+    if (reaches(node, now) || PLANTED(relays_never_used)) return {node};
     for (const NodeId other : context_.leaders.replicas(options_.group)) {
         if (other != node && reaches(other, now) && !context_.upstreams.suspect(other)) return {node, other};
     }

@@ -257,7 +257,7 @@ void DeliveryWorker::on_failure(const Known& queue) {
 // The group has the record in which the subscription is closing, so its backlog stays empty.
 void DeliveryWorker::on_empty() {
     if (hurried_) return ask_for_work();
-    if (!subscription_->closed_at) return end();
+    if (!subscription_->closed_at || PLANTED(closing_subscription_stays)) return end();
     metadata::Command command;
     command.operation =
         metadata::ChangeSubscription{.step = metadata::ChangeSubscription::Step::remove,

@@ -360,6 +360,8 @@
       "the lease time of a receive is checked only once a message is ready") \
     X(successor_not_decoded, "wire", \
       "a follower never learns that it was named as the successor") \
+    X(any_secret_logs_in, "wire", \
+      "a login with a known key is accepted whatever its secret") \
     X(links_made_again_and_again, "balancer", \
       "a balancer dials a node anew after each ping, answered or not") \
     X(full_disk_keeps_leading, "replica", \
@@ -416,6 +418,14 @@
       "a group is not told who owns a queue") \
     X(cache_outlives_its_log, "storage", \
       "entries that a peer's snapshot has replaced stay in the cache") \
+    X(log_files_never_reused, "storage", \
+      "every old WAL segment is removed, so each spare is a new file") \
+    X(sparse_body_files_stay, "storage", \
+      "a file of bodies that is mostly garbage is rewritten only when the disk runs short") \
+    X(idle_log_left_open, "storage", \
+      "every batch counts as a closing one, so an idle log never gets an empty batch") \
+    X(start_keeps_unused_room, "storage", \
+      "each start begins a segment, and keeps the unused room of the one before") \
     X(earlier_terms_ignored, "raft", \
       "a follower keeps a body that a snapshot lacks only if it is of the snapshot's term") \
     X(newcomer_replays_history, "raft", \
@@ -444,6 +454,14 @@
       "a learner runs for election") \
     X(joint_waits_for_all, "raft", \
       "a joint configuration commits only what every voter has") \
+    X(follower_waits_two_timeouts, "raft", \
+      "a follower waits two election timeouts for a silent leader") \
+    X(sleeper_resigns_over_link, "raft", \
+      "a hibernating leader steps down when it loses the link to one follower") \
+    X(idle_group_stays_awake, "raft", \
+      "an idle leader never proposes to hibernate") \
+    X(transfer_target_waits, "raft", \
+      "the target of a leadership transfer does not start an election") \
     X(refusal_hides_partition, "client", \
       "a client forgets a partition at which a request was refused") \
     X(permission_changed_twice, "door", \
@@ -604,6 +622,20 @@
       "a waiting dead letter expires by the retention of its source") \
     X(partitions_lose_sdk_token, "client", \
       "SDK retries are not recognised in a queue that may have partitions") \
+    X(busy_client_never_acks, "client", \
+      "a client acknowledges responses only while no other call is under way") \
+    X(producer_takes_one_more, "client", \
+      "a producer takes one message more than its limit") \
+    X(consumer_polls_too_early, "client", \
+      "a consumer polls again before it counts the messages that have just come") \
+    X(request_keeps_silent_balancer, "client", \
+      "a client does not ping a balancer that is silent after a request") \
+    X(pong_not_awaited, "client", \
+      "a ping's deadline counts from the request, so a balancer that is only slow is given up") \
+    X(send_waits_for_its_partition, "client", \
+      "a send waits for a partition without a leader, though others have one") \
+    X(receive_waits_for_its_partition, "client", \
+      "a receive waits for a partition without a leader, though others have messages") \
     X(move_forgets_sdk_calls, "queue", \
       "a queue move keeps only the SDK calls of the last 20 seconds") \
     X(delay_beyond_retention_accepted, "queue", \
@@ -627,8 +659,18 @@
       "a backup has only the messages that nobody had received") \
     X(cut_lets_bodies_go, "replica", \
       "the body of a message that is deleted after the cut is dropped at once") \
+    X(peek_starts_too_late, "replica", \
+      "a peek leaves out the message at which it was asked to start") \
+    X(status_without_oldest, "replica", \
+      "the status of a queue lacks the send time of its oldest message") \
+    X(repeated_poll_waits, "replica", \
+      "a repeated receive waits for a new message, like a first one") \
     X(queue_moves_across_cut, "metadata", \
       "queues move between groups while a backup is being taken") \
+    X(share_not_read_back, "metadata", \
+      "a user's share is lost when a snapshot or backup of the catalogue is read") \
+    X(move_loses_tags, "metadata", \
+      "a queue loses its tags when it moves to another group") \
     X(page_restored_twice, "queue", \
       "a page of a backup that comes again is appended again") \
     X(error_of_first_in_batch, "balancer", \
@@ -648,8 +690,22 @@
       "a subscription's batch numbers start again whenever its backlog was empty") \
     X(discard_without_bound, "queue", \
       "a late verdict that a queue is missing also discards later messages") \
+    X(delivered_message_stays, "queue", \
+      "a topic keeps a message that its last recipient is done with") \
     X(diversion_in_doubt, "balancer", \
       "a batch whose target has not responded goes to the dead-letter queue") \
+    X(relays_never_used, "balancer", \
+      "a balancer asks the leader directly, even over a slow or cut link") \
+    X(closing_subscription_stays, "balancer", \
+      "a closing subscription is not removed when its backlog is empty") \
+    X(backup_needs_an_earlier_one, "backup", \
+      "a backup fails if its location has no manifest yet") \
+    X(backup_send_reverses, "backup", \
+      "backup send sends the messages of a page newest first") \
+    X(prune_takes_oldest_kept, "backup", \
+      "a prune removes the files that only the oldest kept backup needs") \
+    X(restored_topic_has_new_ids, "backup", \
+      "the envelopes of a restored topic's messages get new ids") \
     X(backup_arrivals_by_topic, "backup", \
       "a backup looks up a delivered batch by its topic, not by its subscription")
 // clang-format on

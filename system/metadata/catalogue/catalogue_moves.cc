@@ -47,6 +47,7 @@ CatalogueState::Result CatalogueState::run(const DecideMove& command) {
     if (command.moved) {
         load_changed(record.group, -1);
         std::swap(record.group, record.other);
+        if (PLANTED(move_loses_tags)) record.tags.clear();
         load_changed(record.group, 1);
     }
     replace_queue(record);

@@ -61,7 +61,8 @@ void QueueState::fan_out(ApplyContext& ctx, MessageSeq seq, const std::vector<Re
 
 void QueueState::leave_backlog(ApplyContext& ctx, MessageSeq seq, SubscriptionId subscription) {
     ctx.hash.add(seq.value);
-    if (extras().backlogs.remove(seq, subscription)) return take_out(ctx, seq, data_.edit().counters.deleted);
+    if (extras().backlogs.remove(seq, subscription) && !PLANTED(delivered_message_stays))
+        return take_out(ctx, seq, data_.edit().counters.deleted);
     if (PLANTED(published_body_freed_early))
         ctx.dead.push_back(data_->delivery_of(seq, *data_->table.find(seq)).content);
 }

@@ -127,6 +127,7 @@ const char* LongPolls::violated() const {
 // --- one poll
 
 bool LongPolls::repeats(const Poll& poll) const {
+    if (PLANTED(repeated_poll_waits)) return false;
     return state().remembers(poll.command) || state().remembers(poll.command.queue, poll.receive().attempt);
 }
 

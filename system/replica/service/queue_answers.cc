@@ -72,7 +72,8 @@ void QueueService::handle_peek(IncomingRequest call, const wire::PeekRequest& re
 void QueueService::peek(uint64_t id, QueueId queue, UserId user, const wire::PeekRequest& request) {
     if (!state_.has_queue(queue)) return respond_error(id, queue, Error(state_.absence(queue)));
     const size_t count = std::min<size_t>(request.messages_max, limits::receive_entries_max);
-    std::vector<queue::GroupState::Peeked> peeked = state_.peek(queue, request.from, count);
+    const MessageSeq from = PLANTED(peek_starts_too_late) ? request.from.next() : request.from;
+    std::vector<queue::GroupState::Peeked> peeked = state_.peek(queue, from, count);
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
     for (const auto& item : peeked) {

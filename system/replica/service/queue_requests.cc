@@ -401,7 +401,7 @@ void QueueService::handle_status(IncomingRequest call, const wire::ExplainReques
         body.record.version = state_.record_version(queue);
         body.counters = state_.counters(queue);
         body.transfers = state_.transfers(queue);
-        body.oldest_sent = state_.oldest_sent(queue);
+        if (!PLANTED(status_without_oldest)) body.oldest_sent = state_.oldest_sent(queue);
         body.now = answers_.time();
         body.leader = options_.self;
         response.body = std::move(body);

@@ -45,6 +45,7 @@ void GroupBodies::note_drop(Segment& segment, uint32_t size_bytes) {
 bool GroupBodies::is_sparse(const Segment& segment) const {
     if (segment.lost && segment.sealed && segment.live_bytes > 0 && !failed_) return true;
     if (!segment.sealed || segment.unfit || must_stay(segment)) return false;
+    if (PLANTED(sparse_body_files_stay)) return is_worth_compacting(segment);
     return segment.live_bytes * 2 < segment.bytes || is_worth_compacting(segment);
 }
 

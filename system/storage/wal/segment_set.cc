@@ -236,6 +236,7 @@ void SegmentSet::on_removals_durable(Result<void> done) {
 
 // True if the segment's file may become a spare. It may not while somebody reads from it, who must not find zeros.
 bool SegmentSet::is_reusable(const Segment& segment) const {
+    if (PLANTED(log_files_never_reused)) return false;
     return keeps_old_ && old_.size() < reserve_segments_ && segment.bytes == segment_bytes_ &&
            segment.file.use_count() == 1 && !segment.distrusted;
 }

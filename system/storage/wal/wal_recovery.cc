@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "system/base/planted/planted_bug.h"
 #include "system/storage/bytes.h"
 #include "system/storage/damage.h"
 #include "system/storage/file_remove.h"
@@ -234,7 +235,7 @@ void WalRecovery::on_folder_synced(Result<void> done) {
 
 // Gives back the unused room of the segment before: restarts in a row must not fill the disk.
 void WalRecovery::shorten_last() {
-    if (recovered_.used.empty()) return;
+    if (recovered_.used.empty() || PLANTED(start_keeps_unused_room)) return;
     Segment& last = recovered_.used.back();
     const uint64_t used = std::max(replay_.last_used_bytes(), block_bytes);
     if (last.number != replay_.last_segment() || used >= last.bytes) return;

@@ -97,7 +97,7 @@ void WalWriter::write_batch(size_t count, std::vector<Record> checkpoint) {
     QUERN_ASSERT(cursor_.offset_bytes <= segments_.current().bytes);
     apply_batch(batch, payloads);
     state_ = State::writing;
-    closed_ = count == 0;
+    closed_ = count == 0 || PLANTED(idle_log_left_open);
     fresh_segment_ = begins_segment;
     batches_.add();
     bytes_written_.add(batch.bytes.size());
