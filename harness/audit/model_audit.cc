@@ -38,7 +38,9 @@ void ModelAudit::command_applied(NodeId self, GroupId group, LogIndex index, Clu
     if (g.entry_open && g.feeder == self && index == g.judge->index() && same_life) g.judge->command(command, reply);
 }
 
-void ModelAudit::level_raised(GroupId group, LogIndex index, uint32_t level) { groups_[group].levels[index] = level; }
+void ModelAudit::level_raised(GroupId group, LogIndex index, uint32_t level) {
+    if (cluster_.watching()) groups_[group].levels[index] = level;
+}
 
 void ModelAudit::entry_applied(NodeId self, GroupId group, LogIndex index, const replica::QueueService& data) {
     Group& g = groups_[group];

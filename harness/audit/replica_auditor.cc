@@ -112,6 +112,7 @@ void ReplicaAuditor::peer_died(NodeId self, NodeId peer) {
 
 void ReplicaAuditor::command_applied(NodeId self, GroupId group, LogIndex index, ClusterTime time,
                                      const queue::Command& command, const queue::Reply& reply) {
+    if (!cluster_.watching()) return;
     for (auto* watcher : on_command_) {
         (*watcher)({self, group, index, time, cluster_.world().now().ns, command, reply});
     }

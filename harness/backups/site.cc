@@ -17,6 +17,7 @@ sim::ClusterShape shape_of_new_cluster(TestBed& bed, Prng& prng) {
     shape.data_groups = static_cast<uint32_t>(prng.between(1, 3));
     shape.snapshot_entries = prng.between(10, 100);
     shape.segment_bytes = 256u << 10;
+    shape.observer = &bed.auditor();  // which only marks the ends of turns now (H3)
     return shape;
 }
 
