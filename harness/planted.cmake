@@ -34,6 +34,7 @@ foreach(library ${simulated_libraries})
 endforeach()
 # Of a header's function the linker takes the first copy, which shall be one that counts.
 set(planted_objects ${planted_counted} ${planted_plain})
+set(planted_objects ${planted_objects} PARENT_SCOPE)
 add_executable(quern-sim-planted ${planted_switch} ${planted_objects})
 target_compile_definitions(quern-sim-planted PRIVATE QUERN_PLANTED_BUGS)
 target_link_libraries(quern-sim-planted PRIVATE quern_sim_main)

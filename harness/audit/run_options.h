@@ -21,6 +21,7 @@ namespace quern::harness {
 
 struct RunResult {
     uint64_t seed = 0;
+    bool was_stopped = false;  // before its end, as RunOptions asked; not stored in result files
     std::vector<Violation> violations;
     uint64_t violation_count = 0;
     uint64_t trace_hash = 0;

@@ -88,6 +88,7 @@ struct CampaignResult {
     std::vector<std::pair<uint64_t, uint64_t>> slowest;  // calls and seed
     std::vector<uint64_t> late_seeds;                    // in which a recovery took unusually long
     RunPlan first_failed_plan;                           // only run_campaign() sets it
+    bool is_default = false;                             // no option changes what the seeds generate
     std::string plan_file;                               // empty: the seeds generated their plans
 
     // The caller adds these.

@@ -20,6 +20,8 @@ void add_seed_cases(JunitSuite& suite, const CampaignResult& result) {
                           failed.text + (first ? result.shrunk.text : ""));
     }
     for (const uint64_t seed : result.cut_off) suite.add_skip({seed, title(seed)}, "cut off by --time-limit");
+    if (result.not_started > 0)
+        suite.add_skip({UINT64_MAX, fmt::format("{} more seeds", result.not_started)}, "not started: --time-limit");
     if (const size_t more = result.seeds - result.failed_seeds.size() - result.passed.size(); more > 0) {
         suite.add_pass({UINT64_MAX, fmt::format("{} more seeds that passed", more)});
     }

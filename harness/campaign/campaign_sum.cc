@@ -64,6 +64,8 @@ void add_counts(Array& into, const Array& from) {
 void add_report(CampaignResult& result, const SeedReport& report, const CampaignOptions& options) {
     const RunResult& r = report.result;
     ++result.seeds;
+    result.is_default =
+        !options.plan && options.faults && options.kind == PlanKind::swarm && options.hostile == hostile_per_cent;
     result.verified += report.verified ? 1 : 0;
     result.cpu_ns += report.cpu_ns;
     result.simulated_ns += r.simulated_ns;

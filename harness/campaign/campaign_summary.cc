@@ -146,16 +146,24 @@ std::string CampaignResult::why_it_is_too_slow() const {
 std::string CampaignResult::why_it_is_void() const {
     if (!void_because.empty()) return void_because;
     constexpr uint64_t long_campaign_seeds = 1'000;
-    const bool is_thorough = seeds >= long_campaign_seeds && plan_file.empty() && pairs.missing().empty();
+    const bool is_thorough = is_default && seeds >= long_campaign_seeds;
     for (const ProtocolState state : short_states) {
         const auto has_hit = [state](const Coverage::Row& row) { return row[static_cast<size_t>(state)] > 0; };
         if (is_thorough && std::ranges::none_of(total.coverage.cells, has_hit))
             return fmt::format("no fault struck in the state {}", protocol_state_name(state));
     }
     // These checks skip a run that does not suit them.
-    for (const char* name : {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised", "regions.present",
-                             "salvages.complete", "backups.restored", "backups.encrypted", "scrub.repairs"}) {
+    for (const char* name :
+         {"barriers", "bare_quorums.changing", "bare_quorums.probed", "calls.rated", "levels.raised", "regions.present",
+          "salvages.complete", "backups.restored", "backups.encrypted", "scrub.repairs"}) {
         if (is_thorough && tally(name) == 0) return fmt::format("a check never ran: the tally {} is 0", name);
+    }
+    if (is_default && seeds >= 5 * long_campaign_seeds) {
+        if (!pairs.missing().empty()) return "some pairs of switches never occurred";
+        for (size_t i = 1; i < drill_count; ++i) {
+            if (total.drills[i] > 0 && total.drills_judged[i] == 0)
+                return fmt::format("the drill '{}' never reached a verdict", drill_name(static_cast<Drill>(i)));
+        }
     }
     return seeds == 0 ? "no seed ran to its end" : "";
 }

@@ -120,6 +120,9 @@ void Worker::reap(std::vector<SeedReport>& reports) {
         return;
     }
     if (late_seed_ != 0 && late_seed_ != next_) return;  // its result came after all
+    // A suspended machine or a lack of memory is not the seed's fault.
+    const bool was_killed = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+    if (was_killed && wall_ns() <= deadline_ns_ && std::exchange(retried_seed_, next_) != next_) return;
     SeedReport report;
     report.aims = aims_of(options_, next_);
     report.weights = options_.weights.to_string();

@@ -22,7 +22,8 @@ public:
     bool read(std::vector<SeedReport>& reports);
     // The seed that the deadline ended; 0: none.
     uint64_t cut_off_seed() const { return cut_off_seed_; }
-    // Kills the process if its seed takes longer than allowed. read() then reports that seed as failed.
+    // Kills the process if its seed takes longer than allowed. read() reports a seed as failed when it has
+    // been killed twice.
     void end_if_late();
     // Kills the process.
     void stop() { process_.reset(); }
@@ -40,8 +41,9 @@ private:
     uint64_t cut_off_seed_ = 0;
     std::optional<ForkedProcess> process_;
     int64_t waited_since_ns_ = 0;
-    uint64_t late_seed_ = 0;  // the seed for whose lateness the process was killed
-    std::string words_;       // the other lines of the process since its last report
+    uint64_t late_seed_ = 0;     // the seed for whose lateness the process was killed
+    uint64_t retried_seed_ = 0;  // the last seed whose process was killed
+    std::string words_;          // the other lines of the process since its last report
 };
 
 // Returns the CPU time that this process has used.

@@ -1,10 +1,14 @@
 #include "harness/main/campaign_output.h"
 
+#include <algorithm>
 #include <cstdio>
+#include <filesystem>
+#include <fstream>
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "harness/campaign/campaign_file.h"
 #include "harness/explain/report_page.h"
 #include "harness/main/commands.h"
 #include "harness/plan/oddities.h"
@@ -34,8 +38,14 @@ void CampaignOutput::add_options(CLI::App& command) {
 }
 
 bool CampaignOutput::prepare_files() const {
-    return (junit_file.empty() || write_text_file(junit_file, "")) &&
-           (report_file.empty() || write_text_file(report_file, ""));
+    return std::ranges::all_of(std::array{junit_file, report_file}, [](const std::string& path) {
+        std::string first_line;
+        std::error_code error;
+        if (std::filesystem::is_regular_file(path, error)) std::getline(std::ifstream(path), first_line);
+        if (!read_part(first_line + "\n")) return path.empty() || write_text_file(path, "");
+        fmt::print(stderr, "{} holds the results of a campaign; give another file for the report\n", path);
+        return false;
+    });
 }
 
 void CampaignOutput::print_failures(const CampaignResult& result) const {

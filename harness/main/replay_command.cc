@@ -139,6 +139,7 @@ int replay(const ReplayArguments& a) {
     print_line(fmt::format("seed {}", plan->seed));
     const RunResult result = run(*plan, std::move(options));
     if (following && follow->count() == 0) fmt::print("the run has no such message or request\n");
+    if (!a.until.empty() && !result.was_stopped) fmt::print("the run has ended without reaching {}\n", a.until);
     print_result(result);
     if (!a.history_file.empty() && !write_text_file(a.history_file, history)) return exit_usage;
     if (result.violation_count > 0) return exit_failed;

@@ -40,7 +40,10 @@ int reseed(const ReseedArguments& a) {
     Trials trials({.deadline_ns = monotonic_ns() + Duration::seconds(a.seconds).ns});
     for (const uint64_t own = plan->seed; !trials.time_is_up(); ++plan->seed) {
         const std::optional<SeedReport> report = trials.run_one(*plan, "");
-        if (!report) continue;
+        if (!report) {
+            fmt::print(stderr, "seed {} takes too long, and is skipped\n", plan->seed);
+            continue;
+        }
         const std::vector<Violation>& violations = report->result.violations;
         if (violations.empty()) {
             if (has_unexpected_delay(*plan, report->result)) continue;

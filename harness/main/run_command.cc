@@ -164,6 +164,9 @@ bool RunCommand::check_options() {
 bool RunCommand::load_plan() {
     campaign.plan = read_plan_file(campaign.plan_file);
     if (!campaign.plan) return false;
+    const uint64_t own = campaign.plan->seed;
+    if (!campaign.plan->reaches.empty() && (own < campaign.first_seed || own > campaign.last_seed))
+        fmt::print(stderr, "{}: warning: its 'reaches' lines apply only to seed {}\n", campaign.plan_file, own);
     std::error_code error;
     const bool lasts = campaign.plan_file != "-" && !campaign.plan_file.starts_with("/dev/") &&
                        std::filesystem::is_regular_file(campaign.plan_file, error);
@@ -219,7 +222,8 @@ int RunCommand::run_seeds() {
 
 int RunCommand::run() {
     // The files are emptied first, so that a bad plan does not leave the results of an earlier campaign.
-    if (!check_options() || !output.prepare_files() || (!campaign.plan_file.empty() && !load_plan())) return exit_usage;
+    if (!check_options() || !output.prepare_files() || (!out.empty() && !write_text_file(out, ""))) return exit_usage;
+    if (!campaign.plan_file.empty() && !load_plan()) return exit_usage;
     CampaignResult nothing;
     nothing.plan_file = campaign.plan_file;
     nothing.void_because = obstacle();

@@ -31,7 +31,9 @@ int shrink_command(const ShrinkArguments& arguments) {
     options.progress = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
     const ShrinkResult result = shrink(*plan, std::move(options));
     if (!result.failed) {
-        std::fprintf(stderr, "the plan violates nothing%s\n", arguments.invariant.empty() ? "" : " of that name");
+        const std::string passes =
+            arguments.invariant.empty() ? "the plan violates nothing" : "the plan violates nothing of that name";
+        std::fprintf(stderr, "%s\n", (result.text.empty() ? passes : result.text).c_str());
         return exit_usage;
     }
     const std::string text = result.to_file();

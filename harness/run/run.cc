@@ -181,6 +181,7 @@ void Run::scrub_and_restore() {
 RunResult Run::result() {
     RunResult result;
     result.seed = plan_.seed;
+    result.was_stopped = !bed_.clock().time_left();
     result.switches = switches_of(plan_);
     result.tallies = bed_.tallies();
     result.tallies.merge(std::map(bed_.auditor().journal().tallies));

@@ -29,8 +29,7 @@ bool shows_event(std::string_view line, std::string_view event) {
 
 RunResult run(const RunPlan& plan, RunOptions options) {
     poison_freed_memory = plan.seed % poisoned_one_in == 0;
-    const bool is_whole = options.until_ns == INT64_MAX && options.until_event == UINT64_MAX &&
-                          options.until_word.empty() && options.instants_ns.empty();
+    const bool may_fork = !options.instants_ns.empty();
     size_t reached = 0;
     if (!plan.reaches.empty()) {
         options.story = [&plan, &reached, story = std::move(options.story)](const std::string& line) mutable {
@@ -39,7 +38,7 @@ RunResult run(const RunPlan& plan, RunOptions options) {
         };
     }
     RunResult result = Run(plan, std::move(options)).execute();
-    if (is_whole && result.violation_count == 0 && reached < plan.reaches.size()) {
+    if (!may_fork && !result.was_stopped && result.violation_count == 0 && reached < plan.reaches.size()) {
         ++result.violation_count;
         result.violations.push_back(
             {"missed",

@@ -22,7 +22,7 @@ constexpr int rounds_max = 4;
 // Returns which of the violations to keep; null if the wanted one is not there.
 const Violation* chosen(const SeedReport& report, const std::string& wanted) {
     for (const Violation& v : report.result.violations) {
-        if (wanted.empty() || v.invariant == wanted) return &v;
+        if (wanted.empty() || v.invariant == wanted || v.invariant.starts_with(wanted + " ")) return &v;
     }
     return nullptr;
 }
@@ -49,7 +49,10 @@ bool Shrinker::find_target() {
     const int64_t took = monotonic_ns() - started_ns_;
     trials_.set_one_max(5 * took + 2 * one_second_ns);
     trials_.set_deadline(started_ns_ + options_.seconds * one_second_ns, options_.seconds * one_second_ns);
-    if (!report) return false;
+    if (!report) {
+        text_ = "the plan takes too long to be shrunk";
+        return false;
+    }
     const Violation* violation = chosen(*report, options_.invariant);
     if (violation == nullptr) return false;
     target_ = violation->invariant;

@@ -25,7 +25,7 @@ struct ShrinkResult {
     bool minimal = false;  // nothing more can be left out
     RunPlan plan;
     std::string invariant;
-    std::string text;  // of the violation
+    std::string text;  // of the violation, or why the plan could not be tried
     uint64_t trials = 0;
     int64_t wall_ns = 0;
     // Returns the plan as the text of a file, with the story as comments.

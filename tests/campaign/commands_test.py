@@ -72,8 +72,28 @@ class Summary(Simulator):
         printed = self.sim("run --plan long.plan --seeds 4..9 --jobs 2 --time-limit 1 --no-canary --junit out.xml "
                            "--out part", 1).stdout
         self.assertIn("--time-limit cut off seeds 4, 5; 4 more did not start\nVOID", printed)
-        self.assertEqual([element.tag for element in self.cases("out.xml")["seed 5"]], ["skipped"])
+        for name in "seed 5", "4 more seeds":
+            self.assertEqual([element.tag for element in self.cases("out.xml")[name]], ["skipped"])
         self.assertEqual(json.loads(self.sim("merge part --json", 1).stdout)["cut_off_seeds"], [4, 5])
+
+    def test_a_seed_whose_process_is_killed_runs_again(self):
+        self.write("long.plan", "chaos_ms 100s\n")
+        with subprocess.Popen([SIM, *"run --plan long.plan --seeds 1..1 --no-canary".split()], cwd=self.folder,
+                              env=self.environment, text=True, stdout=subprocess.PIPE) as campaign:
+            children = pathlib.Path(f"/proc/{campaign.pid}/task/{campaign.pid}/children")
+            while campaign.poll() is None and not children.read_text():
+                time.sleep(0.001)
+            os.kill(int(children.read_text()), signal.SIGKILL)
+            self.assertRegex(campaign.communicate(timeout=300)[0], r"\n1 seeds, (.*\n)*PASSED")
+
+    def test_results_are_neither_left_from_an_earlier_campaign_nor_overwritten_by_a_report(self):
+        self.write("p", SHORT)
+        self.sim("run --plan p --seeds 1..1 --no-canary --out part")
+        self.assertIn("holds the results", self.sim("merge --report part part", 2).stderr)
+        self.assertIn("--no-canary", self.sim("merge part", 1).stdout)
+        self.write("p", "chaos_sm 1s\n")
+        self.sim("run --plan p --seeds 1..1 --no-canary --out part", 2)
+        self.sim("merge part", 2)
 
     def test_an_interrupted_campaign_reports_the_seeds_that_finished(self):
         self.write("doomed.plan", DOOMED)
@@ -93,6 +113,12 @@ class Summary(Simulator):
 
 
 class Plans(Simulator):
+    def test_events_that_are_not_checked_are_not_passed_over_in_silence(self):
+        self.write("p", SHORT + "seed 7\nreaches the moon\n")
+        self.assertIn("apply only to seed 7", self.sim("run --plan p --seeds 1..1 --no-canary").stderr)
+        self.assertNotIn("without reaching", self.sim("replay --plan p --until 0.5").stdout)
+        self.assertRegex(self.sim("replay --plan p --until 9999", 1).stdout, "without reaching 9999\nVIOLATION missed")
+
     def test_one_that_misses_its_event_fails_until_it_is_reseeded(self):
         plan = "# kept\r\nseed 1  # too\r\nchaos_ms 1s\r\nweight_send 1\r\n"
         self.write("p", plan)

@@ -21,15 +21,22 @@ TEST(CampaignVerdict, each_violation_stands_once_under_its_own_heading) {
 
 TEST(CampaignVerdict, a_long_one_is_void_if_a_check_never_ran_or_no_fault_hit_a_short_state) {
     CampaignResult result;
-    result.pairs.add(all_switches);
+    add_report(result, {}, {});
     result.total.coverage.cells[0].fill(1);
     result.seeds = 1000;
     for (const std::string name :
-         {"barriers", "bare_quorums.changing", "calls.rated", "levels.raised", "regions.present", "salvages.complete",
-          "backups.restored", "backups.encrypted", "scrub.repairs"}) {
+         {"barriers", "bare_quorums.changing", "bare_quorums.probed", "calls.rated", "levels.raised", "regions.present",
+          "salvages.complete", "backups.restored", "backups.encrypted", "scrub.repairs"}) {
         EXPECT_EQ(result.why_it_is_void(), "a check never ran: the tally " + name + " is 0");
         result.total.tallies[name] = 1;
     }
+    EXPECT_EQ(result.why_it_is_void(), "");
+    result.seeds = 5000;
+    EXPECT_EQ(result.why_it_is_void(), "some pairs of switches never occurred");
+    result.pairs.add(all_switches);
+    result.total.drills[1] = 1;
+    EXPECT_EQ(result.why_it_is_void(), "the drill 'overload' never reached a verdict");
+    result.total.drills_judged[1] = 1;
     EXPECT_EQ(result.why_it_is_void(), "");
     result.total.coverage.cells[0][static_cast<size_t>(ProtocolState::erasing)] = 0;
     EXPECT_EQ(result.why_it_is_void(), "no fault struck in the state erasing");
