@@ -238,6 +238,24 @@ TEST_F(Routing, a_refusal_at_the_balancer_does_not_unsay_an_ambiguous_attempt) {
     EXPECT_EQ(user->code(send(true)), ErrorCode::access_denied);
 }
 
+// The request does not say when it was first sent, so only the balancer's own attempt speaks against the new queue.
+TEST_F(Routing, a_retry_after_an_ambiguous_attempt_does_not_go_to_a_new_queue_of_the_same_name) {
+    ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
+    int calls = 0;
+    script_leader([&](const Forwarded& seen) -> std::optional<wire::Response> {
+        if (seen.header.queue != record.id) return cluster.answer(seen);
+        if (++calls > 1) return refusal(ErrorCode::queue_does_not_exist);
+        cluster.change(metadata::DeleteQueue{record.name});
+        cluster.change(metadata::ForgetQueue{record.id});
+        cluster.create("orders");
+        return refusal(ErrorCode::outcome_unknown);  // it may have been applied
+    });
+    EXPECT_EQ(admin->code(send(true)), ErrorCode::outcome_unknown);
+    for (const Forwarded& seen : cluster.client_forwards()) EXPECT_EQ(seen.header.queue, record.id);
+    EXPECT_EQ(admin->code(send(true)), ErrorCode::ok);
+    EXPECT_NE(cluster.client_forwards().back().header.queue, record.id);
+}
+
 // scenarios.md S121: the balancer cannot reach the leader, and then leadership moves.
 TEST_F(Routing, a_leader_out_of_reach_is_waited_for_until_another_leads) {
     const sim::HostIndex lb = cluster.balancer_machine->index();

@@ -132,6 +132,36 @@ TEST(Session, requests_in_flight_are_bounded) {
     EXPECT_EQ(f.admin->code(on_queue("a", send_of("x"))), ErrorCode::overloaded);
 }
 
+constexpr size_t turn_steps = 8;
+
+// Sends a burst of requests. Returns the most that the balancer handled without a return to its loop.
+uint64_t most_handled_at_once(Fixture& f) {
+    constexpr size_t burst = 100;
+    f.cluster.tuning.turn_steps_of_one_user = f.cluster.tuning.turn_steps_of_several = turn_steps;
+    for (size_t i = 0; i < burst; ++i) f.admin->send(on_queue("a", send_of("x")));
+    uint64_t handled = f.cluster.balancer->stats().requests;
+    uint64_t most = 0;
+    const auto all_answered = [&] {
+        const uint64_t before = std::exchange(handled, f.cluster.balancer->stats().requests);
+        most = std::max(most, handled - before);
+        return f.admin->answers.size() == burst;
+    };
+    EXPECT_TRUE(f.cluster.world.run_until(all_answered, Duration::seconds(5)));
+    return most;
+}
+
+// A connection that has waited may deliver some frames on top of a turn's steps.
+TEST(Session, a_burst_of_small_requests_is_handled_in_turns) {
+    Fixture f;
+    EXPECT_LE(most_handled_at_once(f), turn_steps + f.cluster.tuning.frames_after_wait);
+}
+
+TEST(Session, a_burst_of_large_requests_is_handled_in_turns) {
+    Fixture f;
+    f.cluster.tuning.small_request_bytes_max = 1;  // so that many large ones fit into one read
+    EXPECT_LE(most_handled_at_once(f), turn_steps);
+}
+
 TEST(Session, large_messages_go_both_ways) {
     Fixture f;
     const std::string body(1'000'000, 'm');

@@ -169,6 +169,24 @@ TEST_F(Session, an_unknown_name_and_a_wrong_secret_look_alike) {
     EXPECT_TRUE(server->names.empty());
 }
 
+TEST_F(Session, a_connection_outlasts_a_new_secret_unless_the_old_one_is_retired) {
+    serve();
+    Link link(a.env(), link_options(), asker);
+    link.start();
+    ASSERT_TRUE(wait([&] { return link.up(); }));
+    link.set_secret({9}, false);
+    world.run_for(Duration::seconds(1));
+    EXPECT_TRUE(asker.downs.empty());
+
+    // The server knows only the old secret, so the next login fails.
+    link.set_secret({9}, true);
+    EXPECT_FALSE(link.up());
+    ASSERT_TRUE(wait([&] { return asker.downs.size() >= 2; }));
+    EXPECT_EQ(asker.downs[0].code, ErrorCode::connection_closed);
+    EXPECT_EQ(asker.downs[1].code, ErrorCode::unauthenticated);
+    EXPECT_EQ(asker.ups, 1);
+}
+
 TEST_F(Session, a_server_that_cannot_prove_itself_is_left) {
     // It lets everyone in, but does not know the secret.
     struct Impostor final : FrameHandler {

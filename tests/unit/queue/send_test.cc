@@ -80,6 +80,19 @@ TEST_AT_EACH_LEVEL(Send, delay_ends_at_its_time) {
     EXPECT_EQ(seqs(f.receive(10, 0)), (Ids{1, 2, 3}));
 }
 
+// The send may outlast the retention, so only the bound on all times refuses it.
+TEST_AT_EACH_LEVEL(Send, delay_is_bounded_even_if_the_message_may_expire_unseen) {
+    GroupFixture f(level);
+    Send batch;
+    batch.may_expire_unseen = true;
+    for (const int64_t delay_ms : {span_ms_max, span_ms_max + 1}) batch.entries.push_back({f.content(1), 1, delay_ms});
+    const Reply reply = f.apply(orders, batch);
+    const auto& results = std::get<SendReply>(reply.result).results;
+    EXPECT_EQ(results.at(0).error, ErrorCode::ok);
+    EXPECT_EQ(results.at(1).error, ErrorCode::invalid_argument);
+    EXPECT_EQ(f.counters().sent, 1u);
+}
+
 TEST_AT_EACH_LEVEL(FullQueue, count_is_exact_and_never_overshot) {
     Attributes a;
     a.queue_messages_max = 3;
