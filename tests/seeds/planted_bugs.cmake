@@ -26,20 +26,24 @@ foreach(bug cut_one_entry_late cut_leaves_leases_out cut_lets_bodies_go queue_mo
     set_tests_properties(backups.${bug}_is_caught PROPERTIES PASS_REGULAR_EXPRESSION VIOLATION)
 endforeach()
 
+# Unit tests with the planted bugs, for those that no run catches.
+foreach(module balancer link node queue raft replica storage)
+    add_executable(test_${module}-planted ${planted_objects} $<TARGET_OBJECTS:test_${module}>
+                   ${PROJECT_SOURCE_DIR}/harness/audit/turn_steps.cc ${PROJECT_SOURCE_DIR}/harness/chaos/planted/planted_start.cc)
+    target_compile_definitions(test_${module}-planted PRIVATE QUERN_PLANTED_BUGS)
+    target_link_libraries(test_${module}-planted PRIVATE $<TARGET_PROPERTY:test_${module},LINK_LIBRARIES> quern_node quern_backup)
+    quern_tests_need(test_${module}-planted)
+    target_link_options(test_${module}-planted PRIVATE -Wl,--allow-multiple-definition)  # the first is the planted one
+endforeach()
+
 set(table ${CMAKE_CURRENT_LIST_DIR}/planted_bugs.table)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${table})
 file(STRINGS ${table} rows REGEX "^[a-z]")
-foreach(row ${rows})
-    separate_arguments(columns UNIX_COMMAND "${row}")
-    list(POP_FRONT columns bug plan invariant)
-    set(name planted_bugs.${bug}_is_caught_by_its_plan)
-    if(TEST ${name})
-        set(name planted_bugs.${bug}_is_caught_by_${plan})
-    endif()
-    add_test(NAME ${name}
-             COMMAND quern-sim-planted replay ${columns} --quiet --bug ${bug}
-                     --plan ${CMAKE_CURRENT_LIST_DIR}/plans/${plan}.plan)
-    set_tests_properties(${name} PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION ${invariant} ")
+list(TRANSFORM rows REPLACE " .*" "")
+list(REMOVE_DUPLICATES rows)
+foreach(bug ${rows})
+    add_test(NAME planted_bugs.${bug}_is_caught
+             COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/catch_bug.py $<TARGET_FILE:quern-sim-planted> ${bug})
 endforeach()
 
 add_test(NAME planted_bugs.elections_slow_down_is_caught_by_its_rate

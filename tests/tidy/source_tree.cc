@@ -14,7 +14,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* folders[] = {"system", "sim", "harness", "proto", "bench", "tests", "docs"};
-constexpr const char* endings[] = {".h", ".cc", ".md", ".txt", ".fbs", ".cmake", ".sh", ".py", ".table"};
+constexpr const char* endings[] = {".h", ".cc", ".md", ".txt", ".fbs", ".cmake", ".sh", ".py", ".table", ".plan"};
 
 bool is_text(const fs::path& path) {
     return std::find(std::begin(endings), std::end(endings), path.extension()) != std::end(endings);
