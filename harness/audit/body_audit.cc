@@ -71,6 +71,21 @@ void BodyAudit::check_snapshot_file(NodeId self, GroupId group) {
                                       replica_name(self, group), disk.find(group)->snapshot.value));
 }
 
+void BodyAudit::check_new_voter(NodeId leader, GroupId group, NodeId learner) {
+    const raft::Raft* core = cluster_.core(leader, group);
+    if (group == metadata_group || core == nullptr || cluster_.core(learner, group) == nullptr) return;
+    // Damage may strike after the learner's last response. An entry that the leader has yet to apply may drop a body.
+    if ((damaged_ && damaged_(learner)) || core->status().applied < cluster_.rules().last(group)) return;
+    const storage::NodeStorage& storage = *cluster_.host(learner)->node_storage();
+    const uint64_t steps = turn_steps;
+    const auto lacking = find_live_body(*cluster_.host(leader), group, storage.ends_of(group).snapshot,
+                                        [&](const BodyRef& body) { return !storage.stores_body(group, body); });
+    turn_steps = steps;
+    if (!lacking) return;
+    cluster_.found("R25", fmt::format("{} makes s{} a voter, which lacks a live body of the entry {}",
+                                      replica_name(leader, group), learner.value, lacking->index.value));
+}
+
 void BodyAudit::check_disk(NodeId self, GroupId group) {
     if (cluster_.core(self, group) == nullptr || cluster_.has_lost_disk(self)) return;
     const sim::Platter& platter = cluster_.machine(self).disk().platter();

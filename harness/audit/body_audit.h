@@ -29,6 +29,8 @@ public:
     void left_out(NodeId sender, GroupId group, const BodyRef& body);
     void erased(NodeId self, GroupId group) { due_.erase({self, group}); }
     void applied(NodeId self, GroupId group, LogIndex index);
+    // R25: the leader makes this learner a voter, so the learner has the bodies that are live at the leader.
+    void check_new_voter(NodeId leader, GroupId group, NodeId learner);
     // R14: the snapshot that the durable log names would survive a power cut. Peers would hide its loss.
     void check_snapshot_file(NodeId self, GroupId group);
 

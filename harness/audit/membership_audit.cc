@@ -66,22 +66,55 @@ void MembershipAudit::proposes(NodeId self, GroupId group, const raft::Configura
     const LogIndex needed = groups_[group].committed_at;
     for (const NodeId voter : members.voters) {
         if (raft::contains(members.voters_old, voter)) continue;
+        bodies_.check_new_voter(self, group, voter);
         if (cluster_.durable_on(voter, group, needed, Term{}, AuditedCluster::Look::thorough)) continue;
         cluster_.found("R25", fmt::format("{} makes s{} a voter, which does not hold entry {}",
                                           replica_name(self, group), voter.value, needed.value));
     }
 }
 
-void MembershipAudit::catalogue_applied(const metadata::Catalogue& catalogue) {
+void MembershipAudit::read_ends(GroupId id, uint64_t read, const raft::Configuration& members) {
+    Group& group = groups_[id];
+    if (group.record.target.empty() || group.confirmed_at || read <= group.last_read_before) return;
+    if (members != raft::Configuration{group.record.target, {}, {}}) return;
+    std::vector<LogPosition>& ends = group.confirmed_at.emplace();
+    for (const NodeId node : cluster_.nodes()) ends.push_back(cluster_.decisions().end({node, metadata_group}));
+}
+
+void MembershipAudit::catalogue_applied(const metadata::Catalogue& catalogue, LogPosition entry) {
     if (catalogue.placement_version() <= placed_at_) return;
     placed_at_ = catalogue.placement_version();
-    for (const metadata::GroupRecord& group : catalogue.groups()) groups_[group.id].ended |= group.has_ended();
+    for (const metadata::GroupRecord& group : catalogue.groups()) recorded(group, entry);
+}
+
+void MembershipAudit::recorded(const metadata::GroupRecord& record, LogPosition entry) {
+    Group& known = groups_[record.id];
+    if (record.version <= known.record.version) return;
+    if (!known.record.target.empty() && record.target.empty() && !record.has_ended())
+        check_settling(known, record, entry);
+    known.record = record;
+    known.last_read_before = last_read_;
+    known.confirmed_at.reset();
+}
+
+// All other replicas are erased after this step. A deposed leader that takes it does harm only if the target has just
+// returned to its old voters, which is rare. So the proof that it still leads is checked as well as the result.
+void MembershipAudit::check_settling(const Group& known, const metadata::GroupRecord& record, LogPosition entry) {
+    DecisionRules& logs = cluster_.decisions();
+    const raft::Configuration settled{record.replicas, {}, {}};
+    const auto had_entry = [&](LogPosition end) { return logs.tree(metadata_group).includes(end, entry); };
+    if (logs.tree(record.id).configuration(logs.committed(record.id)).members != settled) {
+        cluster_.found("R24", fmt::format("group {} settles, but has committed other members", record.id.value));
+    } else if (!known.confirmed_at || std::ranges::any_of(*known.confirmed_at, had_entry)) {
+        cluster_.found("R24", fmt::format("group {} is proposed as settled before a read has confirmed its voters",
+                                          record.id.value));
+    }
 }
 
 void MembershipAudit::erases(NodeId self, GroupId group, Term term) {
     ++erasures_;
     const Group& known = groups_[group];
-    if (!known.ended && raft::contains(raft::members(known.committed), self)) {
+    if (!known.record.has_ended() && raft::contains(raft::members(known.committed), self)) {
         cluster_.found("R24", fmt::format("{} is erased, but the configuration at {} names it",
                                           replica_name(self, group), known.committed_at.value));
     }

@@ -134,7 +134,7 @@ void ReplicaAuditor::applied(NodeId self, GroupId group, const raft::Entry& entr
     if (group == metadata_group) {
         const replica::ReplicaHost* host = cluster_.host(self);
         if (host == nullptr) return;
-        members_.catalogue_applied(host->catalogue());
+        members_.catalogue_applied(host->catalogue(), {entry.term, entry.index});
         for (auto& watcher : on_catalogue_) watcher(host->catalogue());
         return;
     }
@@ -198,15 +198,19 @@ void ReplicaAuditor::known_committed(NodeId self, GroupId group, LogIndex index,
 // --- reads --------------------------------------------------------------------------------------------
 
 uint64_t ReplicaAuditor::read_begins(GroupId group) {
-    return cluster_.watching() ? reads_.begins(cluster_.rules().last(group)) : 0;
+    if (!cluster_.watching()) return 0;
+    const uint64_t read = reads_.begins(cluster_.rules().last(group));
+    members_.read_begins(read);
+    return read;
 }
 
 void ReplicaAuditor::read_ends(NodeId self, GroupId group, uint64_t read, LogIndex index) {
     if (!cluster_.watching()) return;
     DecisionRules& logs = cluster_.decisions();
     const Term term = cluster_.rules().term_at(group, index);
-    reads_.ends({self, group}, read, index, term, logs.tree(group).configuration({term, index}).members,
-                logs.configuration({self, group}));
+    const raft::Configuration& members = logs.tree(group).configuration({term, index}).members;
+    reads_.ends({self, group}, read, index, term, members, logs.configuration({self, group}));
+    members_.read_ends(group, read, members);
 }
 
 void ReplicaAuditor::activity(NodeId self, GroupId group, replica::Activity activity, bool on) {

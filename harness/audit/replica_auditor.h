@@ -103,7 +103,7 @@ private:
     BodyAudit bodies_;
     MessageAudit messages_{cluster_};
     LinkAudit links_{cluster_};
-    MembershipAudit members_{cluster_};
+    MembershipAudit members_{cluster_, bodies_};
     LossLedger losses_{cluster_};
     std::vector<Callback<void(const AppliedCommand&)>*> on_command_;
     std::vector<Callback<void(const metadata::Catalogue&)>> on_catalogue_;

@@ -78,7 +78,7 @@ constexpr auto guarantees = std::to_array<Guarantee>({
     {"R22", "A node starts on a full disk, and reports damage only where there is some."},
     {"R23", "A joining replica is passive until it has a snapshot."},
     {"R24", "A replica is erased only after its removal is committed."},
-    {"R25", "A learner becomes a voter only once it holds the log."},
+    {"R25", "A learner becomes a voter only once it holds the log and the messages."},
     {"L1", "Every group elects a leader soon after faults end."},
     {"L2", "Every call returns by its deadline, and promptly if nothing is in its way."},
     {"L3", "Every ready message reaches a polling consumer."},

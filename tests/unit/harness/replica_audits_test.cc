@@ -171,6 +171,19 @@ TEST_F(ReplicaAudits, the_scrub_finds_no_damage_on_a_healthy_disk) {
     EXPECT_TRUE(reports("R22", "reports damage, though its disk is sound"));
 }
 
+TEST_F(ReplicaAudits, a_group_settles_only_on_its_committed_members) {
+    BodyAudit bodies(audited);
+    MembershipAudit members(audited, bodies);
+    metadata::GroupRecord record = audited.host(leader)->catalogue().groups().back();
+    record.target = record.replicas;
+    members.recorded(record, {});
+    EXPECT_TRUE(good());
+    record.target.clear();
+    record.version = record.version.next();
+    members.recorded(record, {});
+    EXPECT_TRUE(reports("R24", "settles, but has committed other members"));
+}
+
 TEST_F(ReplicaAudits, a_scrub_that_runs_repairs_in_time) {
     check_scrub_repairs(bed, faults, supervisor, administrator);
     EXPECT_TRUE(good());
