@@ -12,6 +12,7 @@
 #include "harness/scenarios/queue_operator.h"
 #include "harness/scenarios/rising_level.h"
 #include "harness/scenarios/scripts.h"
+#include "harness/scenarios/staged_moves.h"
 #include "harness/scenarios/state_trial.h"
 #include "harness/scenarios/subscription_run.h"
 #include "harness/scenarios/tours.h"
@@ -63,6 +64,8 @@ std::vector<MakeWorkload> workloads_of(const RunPlan& plan) {
         {make_workload<ListingRun>,
          plan.listings != 0 && plan.attacks.empty() && plan.tours == 0 && plan.hot_queue == 0},
         {make_workload<ClusterOperator>, plan.founders > 0},
+        {make_workload<ScriptAt<Stage::finished, try_staged_moves>>,
+         plan.founders > 0 && plan.backups == 0 && has_usual_limits(plan) && has_space},
         {make_workload<ScriptAt<Stage::transferred, try_poison_messages>>,
          has_usual_limits(plan) && chosen(plan.poison_messages, dead_letters && plan.seed % 8 == 0)},
         {make_workload<ScriptAt<Stage::transferred, try_allowed_sources>>,

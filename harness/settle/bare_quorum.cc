@@ -34,15 +34,39 @@ struct BareQuorum {
         return leader == nullptr || logs.end({leader->self(), group}) != logs.committed(group) ||
                logs.configuration({leader->self(), group}).joint();
     }
+    // `down` names the other machines, each after a space.
+    bool await_progress(Supervisor& supervisor, std::vector<GroupId> waiting, const std::string& down) const {
+        const auto stuck = [&]() -> std::string {
+            const std::vector<GroupId> live = bed.cluster().groups();
+            std::erase_if(waiting,
+                          [&](GroupId group) { return std::ranges::count(live, group) == 0 || !is_stuck(group); });
+            if (waiting.empty()) return {};
+            return fmt::format("group {} has a majority of each voter set, but makes no progress without{}",
+                               waiting.front().value, down);
+        };
+        return supervisor.eventually("L38", stuck, Duration::seconds(60), Duration::milliseconds(50));
+    }
 };
+
+BareQuorum undamaged_machines(TestBed& bed, const FaultInjector& faults) {
+    BareQuorum core{bed, bed.cluster().storage_machines()};
+    std::erase_if(core.machines,
+                  [&](const sim::Machine* one) { return faults.damaged(*one) || faults.swaps_disk(one->name()); });
+    return core;
+}
 
 }  // namespace
 
+void check_progress_without(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, GroupId group,
+                            const sim::Machine& absent) {
+    BareQuorum core = undamaged_machines(bed, faults);
+    std::erase(core.machines, &absent);
+    core.await_progress(supervisor, {group}, " " + absent.name());
+}
+
 bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor) {
     const std::vector<sim::Machine*>& storage = bed.cluster().storage_machines();
-    BareQuorum core{bed, storage};
-    std::erase_if(core.machines,
-                  [&](const sim::Machine* one) { return faults.damaged(*one) || faults.swaps_disk(one->name()); });
+    BareQuorum core = undamaged_machines(bed, faults);
     if (!core.suffices()) return false;
     const uint64_t first = bounded(draw(bed.plan().seed, Concern::core, 0, 4), storage.size());
     std::string down;
@@ -52,7 +76,7 @@ bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervis
         std::erase(core.machines, machine);
         (core.suffices() ? spared : core.machines).push_back(machine);
     }
-    std::vector<GroupId> waiting = bed.cluster().groups();
+    const std::vector<GroupId> waiting = bed.cluster().groups();
     const auto is_changing = [&](GroupId group) { return bed.auditor().decisions().voter_sets(group).size() > 1; };
     ++bed.tallies()[std::ranges::any_of(waiting, is_changing) ? "bare_quorums.changing" : "bare_quorums.settled"];
     for (sim::Machine* machine : spared) {
@@ -68,15 +92,7 @@ bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervis
     faults.heal(healed);
     const Duration election = bed.cluster().shape().election_timeout;
     supervisor.wait(election * 2);  // a leader that lacks its quorum has stepped down by then
-    const auto stuck = [&]() -> std::string {
-        const std::vector<GroupId> live = bed.cluster().groups();
-        std::erase_if(waiting,
-                      [&](GroupId group) { return std::ranges::count(live, group) == 0 || !core.is_stuck(group); });
-        if (waiting.empty()) return {};
-        return fmt::format("group {} has a majority of each voter set, but makes no progress without{}",
-                           waiting.front().value, down);
-    };
-    if (!supervisor.eventually("L38", stuck, Duration::seconds(60), Duration::milliseconds(50))) return false;
+    if (!core.await_progress(supervisor, waiting, down)) return false;
     return core.suffices() && std::ranges::all_of(bed.cluster().groups(), [&bed](GroupId group) {
                return static_cast<bool>(bed.auditor().decisions().committed(group).index);
            });

@@ -9,5 +9,8 @@ namespace quern::harness {
 // group has a leader, has committed its whole log and has left any joint configuration, or the verdict is given.
 // Returns true if every group has such a quorum then, so that clients must be served.
 bool check_bare_quorum(TestBed& bed, FaultInjector& faults, Supervisor& supervisor);
+// Demands the same of one group in a healed cluster, if it has such a quorum without `absent` and any damaged disk.
+void check_progress_without(TestBed& bed, FaultInjector& faults, Supervisor& supervisor, GroupId group,
+                            const sim::Machine& absent);
 
 }  // namespace quern::harness
