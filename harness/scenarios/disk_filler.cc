@@ -100,15 +100,55 @@ void DiskFiller::stop() {
     if (!sizes_.empty()) restore_disks();
 }
 
-void DiskFiller::check(Stage stage) {
-    if (stage == Stage::led && bed_.plan().small_disks != 0) delete_queues(filler_queue, "L9");
-    if (stage != Stage::stable || bed_.plan().fills_disk == 0 || !bed_.verdict().good() ||
-        !expect(administrator_.create_queue(filler_queue), "L15", "a queue cannot be created"))
-        return;
+void DiskFiller::fill_all() {
     shrink_disks();
     const std::string left = fill_and_purge();
     restore_disks();
     expect(left.empty(), "L9", "small disks were filled, and " + left);
+}
+
+// Only a bare majority of the queue's group responds, and one follower in it has nothing free but its reserve. If sends
+// used that up, no purge could be committed.
+void DiskFiller::fill_a_needed_follower() {
+    const std::optional<wire::Response> sent = administrator_.ask(filler_send("x", 1));
+    const replica::ReplicaHost* leader = sent ? bed_.cluster().leader_of(sent->group) : nullptr;
+    if (leader == nullptr) return;
+    const raft::Configuration members = leader->groups().at(sent->group)->configuration();
+    const auto is_fit = [this](const sim::Machine* machine) {
+        return std::ranges::count(supervisor_.core(), machine) > 0 && !faults_.damaged(*machine);
+    };
+    if (members.joint() || !members.learners.empty() || !is_fit(bed_.cluster().machine_of(leader->self()))) return;
+    std::vector<sim::Machine*> needed;
+    std::vector<sim::Machine*> absent;
+    for (const NodeId voter : members.voters) {
+        sim::Machine* machine = bed_.cluster().machine_of(voter);
+        if (voter == leader->self() || machine == nullptr) continue;
+        (is_fit(machine) && needed.size() < members.voters.size() / 2 ? needed : absent).push_back(machine);
+    }
+    if (needed.empty() || needed.size() < members.voters.size() / 2) return;
+    const sim::ClusterShape& shape = bed_.cluster().shape();
+    bed_.tell("operator", fmt::format("group {} needs {}, whose disk is full", sent->group.value, needed[0]->name()));
+    window_ = bed_.disturbances().open("full_disks", Excuse::service | Excuse::storage);
+    sim::Platter& platter = needed[0]->disk().platter();
+    sizes_.emplace_back(needed[0], platter.quota());
+    platter.set_quota(std::min(platter.quota(), platter.used() + 2 * shape.segment_bytes - 1));
+    for (sim::Machine* machine : absent) machine->fault_points().set_cut_groups({sent->group});
+    // By then the leader knows of both.
+    supervisor_.wait(std::max(shape.election_timeout * 2, shape.tuning.space_look_interval + shape.ping_interval * 2));
+    if (fill_disks()) ++bed_.tallies()["disks.filled_in_a_bare_majority"];
+    const bool purged = administrator_.ask(request_by_name(filler_queue, wire::PurgeRequest{})).has_value();
+    for (sim::Machine* machine : absent) machine->fault_points().set_cut_groups({});
+    restore_disks();
+    expect(purged, "L9", "a follower in a bare majority had a full disk, and a purge fails");
+}
+
+void DiskFiller::check(Stage stage) {
+    if (stage == Stage::led && bed_.plan().small_disks != 0) delete_queues(filler_queue, "L9");
+    if (stage != Stage::stable || !bed_.verdict().good() ||
+        !expect(administrator_.create_queue(filler_queue), "L15", "a queue cannot be created"))
+        return;
+    if (bed_.plan().fills_disk != 0) fill_all();
+    if (bed_.verdict().good()) fill_a_needed_follower();
     delete_queues(filler_queue, "L9");
 }
 

@@ -20,6 +20,8 @@ private:
     void fill_during_faults();
     bool fill_disks();
     std::string fill_and_purge();
+    void fill_all();
+    void fill_a_needed_follower();
 
     // The smallest supported disk holds five log segments beside the reserve, which is two segments here.
     const uint64_t segments_ = 7 + bounded(draw(bed_.plan().seed, Concern::full_disk, 0, 0), 3);
