@@ -35,6 +35,7 @@ uint64_t switches_that_spoil(Drill drill) {
         case Drill::scattered_rot:
         case Drill::last_batch:
         case Drill::snapshots: return upheaval | bit_of(scrubbing);
+        case Drill::wrong_clocks: return upheaval | bit_of(rising_level);
         default: return upheaval;
     }
 }
@@ -51,7 +52,7 @@ Drill draw_fitting_drill(uint64_t seed, uint64_t switches) {
     return lots[bounded(draw(seed, Concern::drill, 10, 0), lots.size())];
 }
 
-void make_room_without_faults(RunPlan& plan, Drill drill) {
+void make_room(RunPlan& plan, Drill drill) {
     plan.balancers = std::max(plan.balancers, kind_of(drill).balancers);
     if (!kind_of(drill).quick) return;
     plan.latency_us = std::min<int64_t>(plan.latency_us, 500);
@@ -74,7 +75,7 @@ void make_room_without_faults(RunPlan& plan, Drill drill) {
 void choose_drill(RunPlan& plan, uint64_t switches) {
     const Drill drill = draw_fitting_drill(plan.seed, switches);
     plan.drill = static_cast<int64_t>(drill);
-    if (!is_on(switches, Switch::faults)) make_room_without_faults(plan, drill);
+    make_room(plan, drill);
     switch (drill) {
         // These keep a load going for many pings.
         case Drill::leader_dies: plan.ping_ms = 300; break;

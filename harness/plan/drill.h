@@ -49,30 +49,31 @@ struct DrillKind {
     // Its weight among the drills that fit a plan with faults, and a plan without.
     int64_t after_faults = 0;
     int64_t calm = 0;
-    // What a plan without faults is given, so that all of the drill can run: so many machines that are only balancers,
-    // and quick hardware with short segments of the log.
+    // What a plan is given, so that all of the drill can run: so many machines that are only balancers, quick hardware
+    // with short segments of the log, and no fault that destroys data on a disk.
     int64_t balancers = 0;
     bool quick = false;
+    bool undamaged = false;
 };
 
 constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"none"},
     {"overload", 1},
     {"hot queue", 1},
-    {"slow node", 3},
+    {"slow node", 3, 0, 1},
     {"churn", 6, 2},
     {"full disks", 2},
     {"hostile", 12, 12},
     {"leader dies", 3, 1},
-    {"hand-over", 2, 1},
-    {"sleep", 3, 1},
+    {"hand-over", 2, 1, 0, false, true},
+    {"sleep", 3, 1, 0, false, true},
     {"lost head", 2, 1},
     {"rotten body", 0, 3},
-    {"paths", 1, 1, 2, true},
-    {"doubt", 1, 1, 1, true},
-    {"stale cache", 1, 1, 2, true},
-    {"thrift", 2, 2, 2, true},
-    {"scattered rot", 2, 3},
+    {"paths", 1, 1, 2, true, true},
+    {"doubt", 1, 1, 1, true, true},
+    {"stale cache", 4, 2, 2, true, true},
+    {"thrift", 2, 2, 2, true, true},
+    {"scattered rot", 2, 3, 0, false, true},
     {"lost balancer", 0, 2, 3, true},
     {"outage", 0, 2, 1, true},
     {"late answers", 0, 2, 2, true},
@@ -83,7 +84,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"grow and shrink", 0, 2, 1, true},
     {"hard moves", 0, 2, 1, true},
     {"safe stop", 0, 4, 1, true},
-    {"wrong clocks", 1, 4, 0, true},
+    {"wrong clocks", 1, 4, 0, true, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

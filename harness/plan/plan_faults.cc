@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/plan/drill.h"
 #include "harness/plan/plan_draws.h"
 #include "harness/plan/roles.h"
 #include "sim/faults/plan_generate.h"
@@ -102,6 +103,19 @@ void draw_fault_points(RunPlan& plan, const PlanDraws& w) {
     if (w.one_of(25, {0, 1}) == 1) hurry_clients(plan, 700);
 }
 
+bool needs_undamaged_disks(const RunPlan& plan) { return kind_of(static_cast<Drill>(plan.drill)).undamaged; }
+
+// Crashes stay, but nothing rots or is lost in them.
+void remove_damage(RunPlan& plan) {
+    const auto spare = [](sim::Fault& fault) {
+        fault.parameters.erase("rot_newest_bytes");
+        fault.parameters.erase("lost_sectors");
+    };
+    for (sim::Fault& fault : plan.faults.faults) spare(fault);
+    for (Aim& aim : plan.aims) spare(aim.fault);
+    plan.lost_syncs = 0;
+}
+
 void generate_timed_faults(RunPlan& plan, sim::PlanKnobs knobs, const SwarmWeights& towards, int64_t length_ms) {
     sim::PlanShape shape;
     for (int64_t i = 1; i <= plan.storage_nodes; ++i) {
@@ -120,6 +134,9 @@ void generate_timed_faults(RunPlan& plan, sim::PlanKnobs knobs, const SwarmWeigh
     if (knobs.worn_disks || knobs.rot_payloads) plan.payload_cache_kib = 16;
     if (plan.founders == 0) knobs.forbid(sim::FaultKind::disk_lost);  // nothing would replace the node
     if (plan.founders > 0) knobs.forbidden[static_cast<uint8_t>(sim::FaultKind::disk_lost)] = false;
+    for (size_t i = 0; i < sim::fault_kind_count && needs_undamaged_disks(plan); ++i) {
+        if (sim::destroys_durable_data(static_cast<sim::FaultKind>(i))) knobs.forbidden[i] = true;
+    }
     knobs.forbid(sim::FaultKind::disks_swapped);  // see add_disk_swap()
     knobs.forbid(sim::FaultKind::group_cut);      // it comes with the faults by role
     plan.faults = sim::generate_plan(plan.seed, shape, knobs, atlas_of(plan));
@@ -190,6 +207,7 @@ void add_swarm_faults(RunPlan& plan, const SwarmWeights& towards) {
     aim_at_short_states(plan, w);
     if (plan.founders > 0) plan.bare_quorum = w.one_of(34, {1, 2, 2});
     if (plan.founders == 0) plan.lost_syncs = extras.one_of(8, {0, 0, 50, 100});
+    if (needs_undamaged_disks(plan)) remove_damage(plan);
     // Attacks and drills check times and memory against bounds that hold for the usual limits.
     if (plan.attacks.empty() && plan.drill == 0 && extras.chance(4, 10)) plan.sessions_max = extras.between(5, 1, 3);
     if (window.from_ms + window.length_ms < plan.chaos_ms) return;  // fault points fire until the heal
