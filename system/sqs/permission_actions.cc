@@ -61,7 +61,8 @@ public:
         const std::string& before = status->record.policies->document;
         const Checked<std::string> document = adds_ ? with_permission(before, permission_, caller_.arn_of(queue_))
                                                     : without_permission(before, permission_.label);
-        if (!document && caller_.retries && is_done(before)) return Done{};
+        // Below this level the catalogue cannot tell whether an earlier attempt took effect, so the policy has to.
+        if (!document && caller_.retries && caller_.level < evidence_level && is_done(before)) return Done{};
         if (!document) {
             std::optional<Fault> fault = dialect_.wrong_label(document.error(), adds_);
             return fault ? refuse_unless_applied(std::move(*fault)) : Step(Done{});

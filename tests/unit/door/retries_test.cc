@@ -214,6 +214,19 @@ TEST_F(DoorRetries, a_change_of_permissions_succeeds_again) {
         EXPECT_EQ(attempt("remove", number, "RemovePermission", R"("Label":"l")").status, 200);
 }
 
+TEST_F(DoorRetries, a_refused_change_of_permissions_is_refused_again) {
+    for (const int number : {1, 2, 3}) {
+        const SqsAnswer answer = attempt("remove", number, "RemovePermission", R"("Label":"l")");
+        EXPECT_TRUE(answer.says("can't find label")) << number << ": " << answer.body;
+    }
+    const std::string grant = R"("AWSAccountIds":["111122223333"],"Label":"l","Actions":["SendMessage"])";
+    ASSERT_EQ(attempt("add", 1, "AddPermission", grant).status, 200);
+    for (const int number : {1, 2, 3}) {
+        const SqsAnswer answer = attempt("another", number, "AddPermission", grant);
+        EXPECT_TRUE(answer.says("Already exists")) << number << ": " << answer.body;
+    }
+}
+
 TEST_F(DoorRetries, a_change_of_permissions_takes_effect_once) {
     const auto add = [this](const std::string& id, int number, const std::string& label) {
         return attempt(id, number, "AddPermission",
