@@ -1,4 +1,5 @@
 // Draws policies from the grammar of docs/clients/policies.md.
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -30,11 +31,13 @@ struct Generator {
 
     Texts values_for(const Condition& condition) const {
         if (condition.test == "Bool" || condition.test == "Null") return {"true", "false"};
-        if (condition.family == "Date") return {"1990-01-31T12:00:00Z", "2190-01-31T12:00:00Z", "190000000"};
-        if (condition.family == "Numeric") return {"190000000", "7000000000"};
-        Texts values = condition.family == "Arn"      ? Texts{"*", "arn:aws:sns:*:*:*"}
-                       : condition.family == "String" ? Texts{"${aws:ResourceAccount}", "${aws:username}"}
-                                                      : Texts{"0.0.0.0/0", "::/0", "192.0.2.0/24"};
+        if (condition.family == "Date" || condition.family == "Numeric") return times_for(condition);
+        Texts values = condition.family == "Arn"
+                           ? Texts{"*", "arn:aws:sns:*:*:*", "arn:aws:iam::${aws:ResourceAccount}:user/${aws:username}"}
+                       : condition.family == "String"
+                           ? Texts{"${aws:ResourceAccount}", "${aws:username}", "${aws:PrincipalAccount}",
+                                   "${aws:userid}", "${aws:PrincipalArn}"}
+                           : Texts{"0.0.0.0/0", "::/0", "192.0.2.0/24"};
         for (const Caller& caller : callers) {
             const std::string own = keys_of(caller, queue)[condition.key];
             if (own.empty()) continue;
@@ -42,10 +45,41 @@ struct Generator {
             values.insert(values.end(), 3, own);
             if (condition.family == "String") values.push_back(upper_case(own));
             if (!condition.family.empty()) values.insert(values.end(), {stem, stem + "?", own + "*", own + "?"});
-            if (const size_t dot = own.rfind('.'); dot != std::string::npos)
-                values.push_back(own.substr(0, dot) + ".0/24");
+            if (const size_t dot = own.rfind('.'); dot != std::string::npos) {
+                // The range holds the address, or lies next to the one that does.
+                const uint64_t free_bits = random.below(9);
+                const uint64_t block = std::stoul(own.substr(dot + 1)) >> free_bits ^ random.below(2);
+                values.insert(values.end(), 2,
+                              fmt::format("{}.{}/{}", own.substr(0, dot), (block << free_bits) % 256, 32 - free_bits));
+            }
         }
         return values;
+    }
+
+    Texts times_for(const Condition& condition) const {
+        Texts values = {"190000000", "7000000000"};
+        if (condition.family == "Date") values.insert(values.end(), {"1990-01-31T12:00:00Z", "2190-01-31T12:00:00Z"});
+        const int64_t now = callers.front().time;
+        if (now == 0) return values;
+        for (const int64_t time : {now - 1, now, now + 1}) {
+            values.push_back(std::to_string(time));
+            values.push_back(condition.family == "Date" ? fmt::format("{:%FT%TZ}", fmt::gmtime(time))
+                                                        : fmt::format("{}.5", time));
+        }
+        return values;
+    }
+
+    // Names the queue, or differs from its ARN in a field or two.
+    std::string resource() {
+        const auto field = [this](const std::string& own, const Texts& others, uint64_t rarity) {
+            return random.chance(1, rarity) ? one_of(others) : own;
+        };
+        const std::string region = queue.region.empty() ? "us-east-1" : queue.region;
+        std::string arn = "arn:" + field("aws", {"aws-cn", "*"}, 6);
+        arn += ":" + field("sqs", {"sns", "*"}, 8);
+        arn += ":" + field(region, {"*", "sa-east-1", "sa-east-1", "sa-*", region.substr(0, 3) + "*"}, 2);
+        arn += ":" + field(queue.account, {"999999999999", "*"}, 6);
+        return arn + ":" + field(queue.name, {"*", queue.name + "*", queue.name + "?", upper_case(queue.name)}, 3);
     }
 
     Condition condition() {
@@ -56,13 +90,20 @@ struct Generator {
         };
         const Texts orders = {"Equals", "LessThan", "LessThanEquals", "GreaterThan", "GreaterThanEquals"};
         const Texts string_tests = {"Equals", "EqualsIgnoreCase", "Like"};
+        const Texts absent_keys = {
+            "SourceOwner", "SourceOrgID",    "SourceOrgPaths", "PrincipalServiceName", "PrincipalServiceNamesList",
+            "CalledVia",   "CalledViaFirst", "CalledViaLast"};
+        const Texts unknown_keys = {"SourceVpc", "SourceVpce", "PrincipalOrgID", "ResourceTag/team"};
         const std::vector<Family> families = {
             {"String", string_tests, {"username", "userid", "PrincipalAccount", "PrincipalArn"}},
-            {"String", string_tests, {"PrincipalType", "ResourceAccount", "SourceAccount", "CalledVia", "SourceVpc"}},
+            {"String",
+             string_tests,
+             {"PrincipalType", "ResourceAccount", "RequestedRegion", "SourceAccount", one_of(absent_keys),
+              one_of(unknown_keys)}},
             {"Arn", {"Equals", "Like"}, {"PrincipalArn", "PrincipalArn", "SourceArn"}},
             {"", {"Bool"}, {"SecureTransport", "SecureTransport", "ViaAWSService", "PrincipalIsAWSService"}},
             {"", {"IpAddress"}, {"SourceIp"}},
-            {"", {"Null"}, {"SourceOwner", "username"}},
+            {"", {"Null"}, {one_of(absent_keys), "username"}},
             {"Date", orders, {"CurrentTime", "EpochTime"}},
             {"Numeric", orders, {"EpochTime"}},
         };
@@ -85,23 +126,31 @@ struct Generator {
                                                  prefix + ":root", prefix + ":role/" + caller.name,
                                                  "arn:aws:iam::" + queue.account + ":user/" + caller.name});
         }
-        Texts actions = {"*", "sqs:*", "sqs:Send*", "SQS:*message"};
-        for (const char* name : action_names) actions.push_back(std::string("sqs:") + name);
-        Statement drawn{random.chance(1, 2), some_of(principals), random.chance(1, 4), some_of(actions)};
-        // The other actions have secondary ones, which cannot be denied alone.
-        if (drawn.denies && drawn.excepts_actions)
-            drawn.actions = some_of({"sqs:Send*", "sqs:DeleteMessage", "sqs:PurgeQueue", "sqs:*Visibility"});
-        if (random.chance(1, 3)) {
-            const std::string arn = "arn:aws:sqs:*:" + queue.account + ":" + queue.name;
-            drawn.excepts_resources = random.chance(1, 3);
-            drawn.resources = some_of({"*", arn, arn + "*", arn + "?", "arn:aws:sqs:*:999999999999:" + queue.name});
+        Statement drawn{random.chance(1, 2), some_of(principals), random.chance(1, 4)};
+        // A Deny is rejected if it covers a secondary action without the main one, so it seldom tries.
+        const bool is_careful = drawn.denies && random.chance(7, 8);
+        Texts actions = {"sqs:Send*", "sqs:*Visibility", "sqs:Delete*"};
+        if (!is_careful || !drawn.excepts_actions) actions.insert(actions.end(), {"*", "sqs:*", "SQS:*message"});
+        for (const Action action : all_actions) {
+            const Texts& names = names_of(action);
+            if (!is_careful || !drawn.excepts_actions || names.size() == 1) actions.push_back("sqs:" + names.front());
+            if (!is_careful && names.size() > 1) actions.push_back("sqs:" + one_of(names));
         }
+        drawn.actions = some_of(actions);
+        if (random.chance(1, 2)) {
+            drawn.excepts_resources = random.chance(1, 3);
+            drawn.resources = some_of({"*", resource(), resource(), resource(), resource()});
+            if (random.chance(1, 30)) drawn.resources = {one_of({queue.name, "arn:aws:sqs:*:*:${aws:username}"})};
+        }
+        drawn.has_unknown_member = random.chance(1, 50);
         for (uint64_t left = random.below(3); left > 0; --left) {
             Condition next = condition();
             if (std::ranges::count(drawn.conditions, next.key, &Condition::key) == 0)
                 drawn.conditions.push_back(std::move(next));
         }
-        // A Deny of plain HTTP is accepted even with invalid elements, which the model leaves out.
+        if (random.chance(1, 12))
+            drawn.conditions = {{.test = "Bool", .key = "aws:SecureTransport", .values = {"false"}}};
+        // The model does not say what an empty list means in a Deny of plain HTTP.
         const bool is_about_tls = drawn.conditions.size() == 1 && drawn.conditions[0].key == "aws:SecureTransport";
         if (is_about_tls && drawn.has_empty_list()) drawn.conditions.clear();
         return drawn;
@@ -128,13 +177,20 @@ std::string document_of(const Policy& policy, Prng& random) {
         Texts members = {one.denies ? R"("Effect":"Deny")" : R"("Effect":"Allow")",
                          fmt::format(R"("Principal":{{"AWS":{}}})", list(one.principals)),
                          fmt::format(R"("{}Action":{})", one.excepts_actions ? "Not" : "", list(one.actions))};
-        if (one.principals == Texts{"*"} && random.chance(1, 2)) members[1] = R"("Principal":"*")";
+        if (random.chance(1, 6)) {
+            members[1].insert(members[1].size() - 1, random.chance(1, 2) ? R"(,"Service":"sns.amazonaws.com")"
+                                                                         : R"(,"Service":["s3.amazonaws.com"])");
+        } else if (one.principals == Texts{"*"} && random.chance(1, 2)) {
+            members[1] = R"("Principal":"*")";
+        }
+        if (one.has_unknown_member)
+            members.emplace_back(random.chance(1, 2) ? R"("NotPrincipal":{"AWS":"999999999999"})" : R"("Unless":"x")");
         if (!one.resources.empty())
             members.push_back(
                 fmt::format(R"("{}Resource":{})", one.excepts_resources ? "Not" : "", list(one.resources)));
         std::map<std::string, Texts> by_operator;
         for (const Condition& c : one.conditions) {
-            const std::string key = random.chance(1, 4) ? upper_case(c.key) : c.key;
+            const std::string key = random.chance(1, 4) && !one.denies_plain_text() ? upper_case(c.key) : c.key;
             const bool quotes = (c.test != "Bool" && c.family != "Numeric") || random.chance(1, 2);
             by_operator[c.set + c.family + (c.negated ? "Not" : "") + c.test + (c.if_exists ? "IfExists" : "")]
                 .push_back(fmt::format(R"("{}":{})", key, list(c.values, quotes)));

@@ -13,15 +13,30 @@ namespace quern::harness::iam {
 
 using Texts = std::vector<std::string>;
 
-enum class Action : uint8_t { send, receive, remove, change_visibility, purge, get_attributes, set_attributes };
-inline constexpr std::array action_names = {
-    "SendMessage", "ReceiveMessage",     "DeleteMessage",     "ChangeMessageVisibility",
-    "PurgeQueue",  "GetQueueAttributes", "SetQueueAttributes"};
+// The actions on an existing queue, with the product's numbers.
+enum class Action : uint8_t {
+    send,
+    receive,
+    remove,
+    change_visibility,
+    purge,
+    get_attributes,
+    set_attributes,
+    delete_queue = 8,
+    peek = 10
+};
+inline constexpr std::array all_actions = {
+    Action::send,  Action::receive,        Action::remove,         Action::change_visibility,
+    Action::purge, Action::get_attributes, Action::set_attributes, Action::delete_queue,
+    Action::peek};
+// Returns the actions of SQS that decide about this one, the main one first.
+const Texts& names_of(Action action);
 
 struct Queue {
     std::string account;
     std::string name;
     std::string owner;
+    std::string region{};  // empty: the cluster has none
 };
 struct Caller {
     std::string account{};
@@ -30,6 +45,7 @@ struct Caller {
     bool is_administrator = false;
     bool has_tls = true;
     std::string address{};  // empty: not known
+    int64_t time = 0;       // in seconds since 1970; 0: some time in this century
 
     std::string arn() const { return "arn:aws:iam::" + account + ":user/" + name; }
 };
@@ -59,12 +75,19 @@ struct Statement {
     Texts resources{};  // empty: the element is left out
     std::vector<Condition> conditions{};
 
+    bool has_unknown_member = false;
+
     bool has_empty_list() const;
-    bool can_be_evaluated() const;
+    // True for the usual Deny of requests without TLS, which is accepted whatever its other elements are.
+    bool denies_plain_text() const;
+    bool can_be_evaluated(const Queue& queue) const;
 };
 using Policy = std::vector<Statement>;
 
-// Returns the condition keys that a request has, apart from those of the time.
+// False if the policy must be rejected. One with an empty list may be rejected, too.
+bool is_enforceable(const Policy& policy, const Queue& queue);
+
+// Returns the condition keys that a request has. Those of the time are left out if the caller does not know it.
 std::map<std::string, std::string> keys_of(const Caller& caller, const Queue& queue);
 
 // A request needs both.

@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 
 #include "harness/checkers/check_reasons.h"
+#include "harness/scenarios/access_trial.h"
 #include "harness/scenarios/unusual_records.h"
 #include "harness/testbed/disturbance_log.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 #include "system/metadata/validate.h"
-#include "system/sqs/policy.h"
 
 namespace quern::harness {
 
@@ -76,12 +76,12 @@ bool Accounts::add_queue(client::Client& owner, const std::string& name) {
     record.name = {(plan.regions != 0 && random_.chance(1, 2) ? "ap-south-2:" : "") + user.account, name};
     record.owner = user.id;
     draw_unusual_settings(record, plan.partitions != 0, plan.encrypted_disks != 0, random_);
-    queue.model = {user.account, name, user.name};
+    queue.model = {user.account, name, user.name, record.name.has_region() ? "ap-south-2" : plan.region()};
     const iam::Policy policy = iam::draw_policy(callers_, queue.model, random_);
     // try_policies() checks which documents are rejected.
     metadata::QueuePolicies policies = *record.policies;
-    if (!sqs::read_policy(iam::document_of(policy, random_), {{}, user.name, user.account, "us-east-1", {}, {}}, name,
-                          policies)) {
+    const uint32_t level = newest_catalogue(bed_.cluster())->settings().level;
+    if (translate_policy(iam::document_of(policy, random_), queue.model, plan.region(), level, policies).empty()) {
         queue.policy = policy;
         record.policies = policies;
     }
@@ -145,9 +145,8 @@ void Accounts::visit() {
             return bed_.found("Q19", caller.arn() + " has logged in with a wrong secret");
         if (code == expected) return;
         bed_.found("Q19", fmt::format("{} by {} on {} ends with {}, not {}; the policy is {}",
-                                      iam::action_names.at(static_cast<size_t>(asked)), caller.arn(),
-                                      queue.record.name.in_full(), error.to_string(), error_name(expected),
-                                      queue.record.policies->document));
+                                      iam::names_of(asked).front(), caller.arn(), queue.record.name.in_full(),
+                                      error.to_string(), error_name(expected), queue.record.policies->document));
     };
     auto& visitor = visitors_.at(random_.below(visitors_.size()));
     visitor = std::make_unique<client::Client>(env_, native_options(key));

@@ -7,11 +7,12 @@
 #include "harness/checkers/check_reasons.h"
 #include "harness/model/access_model.h"
 #include "harness/plan/concerns.h"
+#include "harness/scenarios/access_trial.h"
 #include "harness/scenarios/scripts.h"
 #include "harness/testbed/client_numbers.h"
 #include "harness/testbed/footprint.h"
+#include "system/metadata/authorise.h"
 #include "system/metadata/validate.h"
-#include "system/sqs/policy.h"
 
 namespace quern::harness {
 
@@ -19,8 +20,7 @@ namespace {
 
 constexpr Duration change_spreads_within = Duration::seconds(3);  // a balancer's cache lasts for two
 constexpr int64_t long_lease_ms = 3'600'000;
-// The model's actions have the numbers of the product's.
-constexpr uint32_t modelled_actions = (1U << iam::action_names.size()) - 1;
+constexpr size_t trial_policies = 100;
 
 class Policies : Script {
 public:
@@ -28,11 +28,15 @@ public:
         : Script(script), random_(draw(bed_.plan().seed, Concern::features, 3, 0)) {}
 
     void run() {
+        run_access_trial(random_.next(), trial_policies, bed_.verdict());
         bool good = expect(prepare(), "L15", "users, grants or a queue cannot be created");
         for (int round = 0; good && round < 4; ++round) good = try_round();
         good = good && try_expiry() && set_policy({});
-        const bool knows_retries = newest_catalogue(bed_.cluster())->settings().level >= evidence_level;
-        if (good && knows_retries && bed_.plan().uses_sqs()) try_late_retries();
+        if (good && level() >= evidence_level && bed_.plan().uses_sqs()) try_late_retries();
+        if (good && set_policy(iam::draw_policy(callers_, queue_, random_))) {
+            supervisor_.wait(change_spreads_within);
+            try_deletions(true);
+        }
         clients_.clear();
         delete_queues(queue_.name, "L15");
         for (const std::string& user : users_)
@@ -51,6 +55,8 @@ private:
         iam::Policy policy;
     };
 
+    uint32_t level() const { return newest_catalogue(bed_.cluster())->settings().level; }
+
     std::optional<wire::Response> administer(wire::Operation operation) {
         return administrator_.ask(request_by_name(queue_.name, std::move(operation)));
     }
@@ -62,7 +68,7 @@ private:
         if (!administer(creation) || !add_user(queue_.account) || !add_user("111122223333") ||
             !add_user(random_.chance(1, 2) ? queue_.account : "444455556666"))
             return false;
-        grants_.push_back({"admin", false, "", modelled_actions});
+        grants_.push_back({"admin", false, "", metadata::queue_actions});
         add_callers({.account = queue_.account, .name = "admin", .is_administrator = true}, admin_key_);
         if (random_.chance(1, 2)) queue_.owner = users_.front();
         return administer(wire::SetOwnerRequest{queue_.owner}).has_value();
@@ -78,7 +84,7 @@ private:
             return false;
         const auto& key = std::get<wire::CreateUserResponse>(response->body);
         add_callers({.account = account, .name = name, .is_administrator = administers}, {key.key_id, key.secret});
-        return random_.chance(1, 5) || change_grant({name, false, "", modelled_actions}, false);
+        return random_.chance(1, 5) || change_grant({name, false, "", metadata::queue_actions}, false);
     }
 
     void add_callers(iam::Caller caller, const hostile::Credentials& key) {
@@ -122,7 +128,7 @@ private:
         if (!revokes)
             grant = {users_[random_.below(users_.size())], random_.chance(1, 3),
                      prefixes[random_.below(prefixes.size())]};
-        grant.actions = static_cast<uint32_t>(random_.between(1, modelled_actions));
+        grant.actions = static_cast<uint32_t>(random_.between(1, metadata::queue_actions));
         return change_grant(grant, revokes);
     }
 
@@ -130,15 +136,10 @@ private:
     bool set_policy(const iam::Policy& policy) {
         const std::string document = policy.empty() ? "" : iam::document_of(policy, random_);
         metadata::QueuePolicies stored;
-        const auto refusal =
-            sqs::read_policy(document, {{}, "admin", queue_.account, "us-east-1", {}, {}}, queue_.name, stored);
-        const bool is_enforceable =
-            std::ranges::all_of(policy, [](const auto& one) { return !one.denies || one.can_be_evaluated(); });
-        if (refusal) {
-            return expect(!is_enforceable || std::ranges::any_of(policy, &iam::Statement::has_empty_list), "Q19",
-                          fmt::format("a valid policy is rejected ({}): {}", refusal->message, document));
-        }
-        if (!expect(is_enforceable, "Q19", "a Deny that cannot be evaluated is accepted: " + document)) return false;
+        const std::string refusal = translate_policy(document, queue_, queue_.region, level(), stored);
+        const std::string wrong = wrong_reception(policy, queue_, refusal);
+        if (!expect(wrong.empty(), "Q19", wrong + document)) return false;
+        if (!refusal.empty()) return true;
         if (!call(clients_.size() - 1, OpKind::set_attributes,
                   wire::SetAttributesRequest{{}, metadata::policy_bit, stored}))
             return false;
@@ -165,11 +166,15 @@ private:
         const auto is_decided = [&] {
             response =
                 client.sdk ? call_sqs(*client.sdk, kind, request, random_) : call_native(*client.native, request);
+            // An earlier attempt may have deleted the queue.
+            if (kind == OpKind::delete_queue && !is_foreign && response.error.code == ErrorCode::queue_does_not_exist)
+                response.error = {};
             const ErrorCode code = response.error.code;
             if (code != ErrorCode::ok && response.error.outcome != Outcome::not_applied) is_in_doubt_ = true;
             return code == ErrorCode::ok || code == ErrorCode::access_denied ||
-                   (is_foreign && (code == ErrorCode::queue_does_not_exist ||
-                                   (kind == OpKind::tag && code == ErrorCode::invalid_name)));
+                   (is_foreign &&
+                    (code == ErrorCode::queue_does_not_exist ||
+                     ((kind == OpKind::tag || kind == OpKind::delete_queue) && code == ErrorCode::invalid_name)));
         };
         const auto failure = [&]() -> std::string {
             if (is_decided()) return {};
@@ -195,6 +200,8 @@ private:
                             wire::ChangeVisibilityRequest{{{leased_.back(), long_lease_ms}}});
             case purge: return call(caller, OpKind::purge, wire::PurgeRequest{});
             case get_attributes: return call(caller, OpKind::status, wire::QueueStatusRequest{});
+            case peek: return call(caller, OpKind::peek, wire::PeekRequest{});
+            case delete_queue: return call(caller, OpKind::delete_queue, wire::DeleteQueueRequest{});
             default: return call(caller, OpKind::tag, wire::TagQueueRequest{{}, {"absent"}});
         }
     }
@@ -203,6 +210,7 @@ private:
     bool follow(iam::Action action, const wire::Response& response) {
         const std::vector accepted{ErrorCode::ok};
         if (action == iam::Action::send) ++messages_;
+        if (action == iam::Action::delete_queue) is_deleted_ = true;
         if (action == iam::Action::purge) {
             messages_ = 0;
             leased_.clear();
@@ -237,6 +245,7 @@ private:
 
     bool try_request(size_t index, iam::Action action) {
         if (leased_.empty() && (action == iam::Action::remove || action == iam::Action::change_visibility)) return true;
+        if (action == iam::Action::peek && clients_[index].sdk) return true;
         std::erase_if(earlier_,
                       [this](const Earlier& rules) { return rules.until + change_spreads_within <= bed_.now(); });
         const std::optional<wire::Response> response = perform(index, action);
@@ -246,13 +255,26 @@ private:
         ++bed_.tallies()[allowed ? "policy_conditions.allowed" : "policy_conditions.denied"];
         if (!allowed && !caller.has_tls) ++bed_.tallies()["policy_conditions.denied_without_tls"];
         const std::string what =
-            fmt::format("{} by {} ({}, {} TLS, from \"{}\") is {}", iam::action_names[static_cast<size_t>(action)],
+            fmt::format("{} by {} ({}, {} TLS, from \"{}\") is {}", action_name(static_cast<metadata::Action>(action)),
                         caller.arn(), clients_[index].sdk ? "SQS" : "native", caller.has_tls ? "with" : "without",
                         caller.address, allowed ? "allowed" : "refused: " + response->error.detail);
         bed_.tell("access", what);
         return expect(may_be(allowed, caller, action), "Q19", what + "; the policy is " + document_) &&
                expect(!allowed || follow(action, *response) || is_in_doubt_, "Q13",
                       what + ", but its result does not follow from the earlier allowed requests");
+    }
+
+    // Has each caller try to delete the queue, once the rules have spread. Unless this is the end, only those who may not.
+    bool try_deletions(bool is_end) {
+        constexpr iam::Action action = iam::Action::delete_queue;
+        const size_t first = random_.below(callers_.size());
+        for (size_t i = 0; i < callers_.size() && !is_deleted_; ++i) {
+            const size_t index = (first + i) % callers_.size();
+            const bool may = iam::grants_allow(grants_, callers_[index], action, queue_) &&
+                             iam::policy_allows(policy_, callers_[index], action, queue_);
+            if ((is_end || !may) && !try_request(index, action)) return false;
+        }
+        return true;
     }
 
     bool try_round() {
@@ -262,7 +284,9 @@ private:
         good = good && change_drawn_grant() && set_policy(iam::draw_policy(callers_, queue_, random_));
         for (int i = 0; good && i < 40; ++i) {
             if (i == 8) supervisor_.wait(change_spreads_within);
-            const auto action = static_cast<iam::Action>(random_.below(iam::action_names.size()));
+            if (i == 8 && !try_deletions(false)) return false;
+            const iam::Action action = iam::all_actions[random_.below(iam::all_actions.size())];
+            if (action == iam::Action::delete_queue) continue;
             if (action != iam::Action::purge || i >= 28) good = try_request(random_.below(callers_.size()), action);
         }
         return good;
@@ -305,16 +329,22 @@ private:
         options.retries_permissions_late = true;
         SqsClient sdk(bed_.host().client_env(client_numbers::first_of_policies), std::move(options));
         std::set<std::string> labels;
-        for (int i = 0; i < 4; ++i) {
+        for (int i = 0; i < 6; ++i) {
             const std::string label = fmt::format("label{}", random_.below(2));
-            const bool adds = labels.erase(label) == 0;
-            if (adds) labels.insert(label);
+            const bool is_mistaken = random_.chance(1, 3);
+            const bool adds = labels.contains(label) == is_mistaken;
+            if (!is_mistaken && labels.erase(label) == 0) labels.insert(label);
             const Error error = call_sqs(sdk, adds ? OpKind::add_permission : OpKind::remove_permission,
                                          request_by_name(queue_.name, {}), random_, label)
                                     .error;
             if (comes_of_faults(error.code)) return bed_.late("L15", "a permission cannot be changed");
-            if (!expect(error.code == ErrorCode::ok, "Q10", "a permission cannot be changed: " + error.to_string()))
+            if (is_mistaken) {
+                expect(error.code == (adds ? ErrorCode::already_exists : ErrorCode::not_found), "Q21",
+                       "a change of a permission with a wrong label ends with " + error.to_string());
+            } else if (!expect(error.code == ErrorCode::ok, "Q10",
+                               "a permission cannot be changed: " + error.to_string())) {
                 return;
+            }
         }
         const auto before = stored_policies();
         sdk.settle();
@@ -325,8 +355,9 @@ private:
 
     Prng random_;
     const hostile::Credentials admin_key_{sim::admin_key_id, sim::admin_secret};
-    iam::Queue queue_{metadata::default_account, "policy-queue", "admin"};
+    iam::Queue queue_{metadata::default_account, "policy-queue", "admin", bed_.plan().region()};
     bool is_partitioned_ = false;
+    bool is_deleted_ = false;
     iam::Texts users_;
     std::vector<iam::Caller> callers_;  // the administrator's come last
     std::vector<Client> clients_;       // one for each caller

@@ -160,9 +160,11 @@ private:
         Parts parts;
         parts.style = aws::Style::draw(operation.protocol == Protocol::sqs_json, random);
         // The gateway takes an attempt without a number for a retry, which may find its permission changed already.
+        // It can tell the two apart at the level that late retries need.
         const bool edits_policy =
             operation.kind == OpKind::add_permission || operation.kind == OpKind::remove_permission;
-        if (edits_policy && parts.style.counter == aws::Style::Counter::none) {
+        if (edits_policy && !session_.options.retries_permissions_late &&
+            parts.style.counter == aws::Style::Counter::none) {
             parts.style.counter = aws::Style::Counter::standard;
         }
         parts.conduct = {.kind = operation.kind, .wait = wait_for_messages(operation)};
