@@ -17,6 +17,14 @@ std::string bare_name(const Journal& journal, QueueId id) {
     return known ? known->name.substr(known->name.rfind(':') + 1) : "";
 }
 
+bool is_chosen(const ReferenceQueue& queue, MessageSeq seq) {
+    const queue::Choice& choice = queue.redrive.asked.choice;
+    const auto origin = queue.origins.find(seq);
+    if (origin == queue.origins.end()) return !choice;
+    return (choice.source.empty() || choice.source == origin->second.source) &&
+           (!choice.error || choice.error == origin->second.error);
+}
+
 }  // namespace
 
 void GroupJudge::transfer(QueueId id, ReferenceQueue& queue, const queue::Command& command, const queue::Reply& reply) {
@@ -88,6 +96,7 @@ void GroupJudge::check_redriven(ReferenceQueue& queue, const queue::BeginTransfe
         if (message != nullptr && redrive.asked.destination.empty() && message->source != begin.source) {
             found("Q30", "a redrive takes a dead letter back to a queue from which it did not come");
         }
+        if (!is_chosen(queue, seq)) found("Q30", "a redrive takes a message that its filter excludes");
         if (queue.attributes.fifo) check_turn(queue, seq, before);
         before.insert(seq);
     }
@@ -129,8 +138,12 @@ void GroupJudge::admit_messages(QueueId id, ReferenceQueue& queue, const queue::
         expected.obstacle =
             queue.admit(entry.content.size(), time_.ms, removals_left_, effects_.bounds.removals_per_message_min, true);
         if (expected.obstacle != ErrorCode::ok) break;
-        const ReferenceQueue::Message& copy =
-            *queue.find(store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source));
+        const MessageSeq seq = store(id, queue, entry, 0, admit.source_name.empty() ? QueueId{} : admit.source);
+        const ReferenceQueue::Message& copy = *queue.find(seq);
+        if (copy.source) {
+            const queue::Label label = queue::decode_label(entry.content, entry.label_bytes).value_or(queue::Label{});
+            queue.origins[seq] = {admit.source_name, std::string(label.origin.value_or(queue::Origin{}).error)};
+        }
         const auto original = batch.messages.find(expected.through = admit.numbers[i]);
         if (original == batch.messages.end() || original->second.body_hash != copy.body_hash ||
             original->second.group != copy.group) {

@@ -56,7 +56,8 @@ public:
         MessageSeq end{};
         int64_t due_ms = 0;
     } redrive;
-    uint64_t last_share = 0;  // the newest redrive of which this partition has taken a share
+    std::map<MessageSeq, queue::Choice> origins;  // the source and last error of each dead letter that has arrived
+    uint64_t last_share = 0;                      // the newest redrive of which this partition has taken a share
     // The messages of a topic that one subscription has yet to get. None is empty.
     struct Backlog {
         std::map<MessageSeq, bool> pending;  // true: it goes without an envelope

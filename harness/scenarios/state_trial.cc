@@ -18,6 +18,12 @@ using Step = decltype(queue::Command::operation);
 // Queues 0 and 1 are in one group. Queue 2, in the other, gets their dead letters.
 constexpr size_t dead_letter_queue = 2;
 
+// The state hash is that of the snapshot, so it cannot show what a snapshot leaves out.
+auto shown_by(const queue::GroupState& group, QueueId id) {
+    return std::tuple(group.transfer_work(id), group.transfers(id), group.errors_of_batch(id), group.counters(id),
+                      *group.attributes(id), group.owner(id), group.oldest_sent(id), group.next_due(id));
+}
+
 class StateTrial {
 public:
     StateTrial(uint64_t seed, Verdict& verdict) : random_(seed), verdict_(verdict), fifo_(random_.chance(1, 2)) {
@@ -69,12 +75,14 @@ private:
     };
 
     uint64_t pick(std::initializer_list<uint64_t> values) { return values.begin()[random_.below(values.size())]; }
+    std::string draw_error() { return random_.chance(1, 3) ? "" : fmt::format("error {}", random_.below(2)); }
     Group& group_of(size_t which) { return groups_[which / dead_letter_queue]; }
 
     queue::Reply apply(size_t which, const Step& operation) {
         Group& group = group_of(which);
         const Queue& queue = queues_[which];
-        const Buffer payload = wire::encode_commands(now_, {{queue.id, queue.version, {}, {}, operation}}, same_level);
+        const Buffer payload =
+            wire::encode_commands(now_, {{queue.id, queue.version, UserId(version_), {}, operation}}, same_level);
         group.log.push_back(payload);
         wire::CommandBatch batch;
         QUERN_ASSERT(wire::decode_commands(payload, batch).has_value());
@@ -88,6 +96,8 @@ private:
         group.judge.end([&group](QueueId id) { return group.state.counters(id); });
         if (group.state.rolling_hash() != group.twin.rolling_hash())
             verdict_.add("R5", "a restored group goes another way", 0);
+        if (group.state.has_queue(queue.id) && shown_by(group.state, queue.id) != shown_by(group.twin, queue.id))
+            verdict_.add("R5", "a restored group shows a queue differently", 0);
         return reply;
     }
 
@@ -119,7 +129,7 @@ private:
         a.retention_ms = static_cast<int64_t>(pick({60'000, 3'600'000, 3'600'000}));
         a.leased_messages_max = pick({4, 1000, 1000});
         queues_[which].version = CatalogueVersion(++version_);
-        apply(which, queue::EnsureQueue{a, {}});
+        apply(which, queue::EnsureQueue{a, {}, UserId(random_.below(3))});
     }
 
     void send(size_t which) {
@@ -162,16 +172,28 @@ private:
         if (all.empty()) return;
         const queue::Receipt receipt = all[all.size() - 1 - random_.below(std::min<size_t>(all.size(), 8))];
         const bool lenient = random_.chance(1, 2);
-        const queue::ChangeVisibility change{{{receipt, static_cast<int64_t>(pick({0, 0, 300, 5000}))}}, lenient};
+        const queue::ChangeVisibility change{{{receipt, static_cast<int64_t>(pick({0, 0, 300, 5000})), draw_error()}},
+                                             lenient};
         apply(which, random_.chance(1, 2) ? Step(change) : Step(queue::Delete{{receipt}, lenient}));
     }
 
+    void start_redrive() {
+        Group& group = group_of(dead_letter_queue);
+        queue::StartRedrive start{random_.chance(1, 2) ? "0" : "", static_cast<uint32_t>(pick({0, 2, 30}))};
+        if (!fifo_ && random_.chance(1, 3)) start.choice.source = std::to_string(random_.below(2));
+        if (!fifo_ && random_.chance(1, 2)) start.choice.error = draw_error();
+        // Other partitions exist only in the reports of their shares.
+        while (group.state.level() >= evidence_level && start.shares.size() < 2 && random_.chance(1, 4))
+            start.shares.push_back({QueueId(++version_), MessageSeq(random_.between(1, 9)), random_.below(9)});
+        apply(dead_letter_queue, start);
+        if (random_.chance(1, 2)) restore(group);
+    }
+
     void meddle(size_t which) {
-        const uint64_t kind = random_.below(12);
+        const uint64_t kind = random_.below(13);
         const uint64_t active = group_of(dead_letter_queue).state.transfer_work(queues_[dead_letter_queue].id).redrive;
-        if (kind < 7)
-            apply(dead_letter_queue,
-                  queue::StartRedrive{random_.chance(1, 2) ? "0" : "", static_cast<uint32_t>(pick({0, 2, 30}))});
+        if (kind < 7) start_redrive();
+        if (kind == 12 && group_of(which).state.level() >= evidence_level) apply(which, queue::RestartRetention{now_});
         if (kind == 7 || kind == 8) apply(dead_letter_queue, queue::CancelRedrive{active});
         if (kind == 9 || kind == 10) apply(which, queue::Purge{});
         if (kind != 11) return;
@@ -201,6 +223,9 @@ private:
         if (work.batch != 0) return deliver(which, work);
         if (work.dead_letters != queue::TransferWork::DeadLetters::none) {
             take_step(which, queue::BeginTransfer{queues_[dead_letter_queue].id});
+        } else if (work.share.partition) {
+            const auto state = random_.chance(1, 2) ? queue::RedriveState::running : queue::RedriveState::completed;
+            take_step(which, queue::NoteShare{work.redrive, work.share.partition, state, random_.below(9)});
         } else if (work.redrive != 0 && work.redrive_has_message && work.destination.empty()) {
             take_step(which, queue::EndTransfer{0, {}, ErrorCode::not_found, work.redrive, true});
         } else if (work.redrive != 0) {
@@ -214,12 +239,21 @@ private:
         if (target == queues_.size()) return (void)take_step(which, queue::EndTransfer{work.batch});
         queue::AdmitTransfer admit{queues_[which].id, work.batch, work.begun,
                                    work.of_redrive ? "" : std::to_string(which)};
+        const std::vector<std::string> errors = group_of(which).state.errors_of_batch(queues_[which].id);
+        std::deque<std::string> contents;
         for (const queue::Delivery& one : group_of(which).state.batch(queues_[which].id)) {
-            const ByteSpan content = group_of(which).log[one.content.index.value].span().subspan(
-                one.content.offset_bytes, one.content.size_bytes);
+            const ByteSpan old = group_of(which).log[one.content.index.value].span().subspan(one.content.offset_bytes,
+                                                                                             one.content.size_bytes);
+            queue::Label label = queue::decode_label(old, one.label_bytes).value_or(queue::Label{});
+            label.origin = {
+                admit.source_name, {admit.source, one.seq}, one.sent, one.first_received, one.receive_count};
+            if (!errors.empty()) label.origin->error = errors[contents.size()];
+            if (work.of_redrive) label.origin.reset();
+            std::string& content = contents.emplace_back(as_text(old.first(one.body_bytes)));
+            const uint32_t label_bytes = queue::append_label(label, content);
             admit.numbers.push_back(one.seq);
-            queue::hash_label(admit.entries.emplace_back(queue::SendEntry{content, one.body_bytes, 0, one.label_bytes}),
-                              {});
+            queue::hash_label(
+                admit.entries.emplace_back(queue::SendEntry{as_bytes(content), one.body_bytes, 0, label_bytes}), {});
             if (random_.chance(1, 30)) break;  // the next one cannot be read
         }
         const queue::Reply reply = take_step(target, admit);
