@@ -10,6 +10,7 @@
 #include "harness/scenarios/listing_run.h"
 #include "harness/scenarios/partition_operator.h"
 #include "harness/scenarios/queue_operator.h"
+#include "harness/scenarios/revocations.h"
 #include "harness/scenarios/rising_level.h"
 #include "harness/scenarios/scripts.h"
 #include "harness/scenarios/staged_moves.h"
@@ -78,13 +79,14 @@ std::vector<MakeWorkload> workloads_of(const RunPlan& plan) {
         {make_workload<HotQueue>, plan.hot_queue != 0},
         {make_workload<SubscriptionRun>, plan.subscriptions != 0},
         {make_workload<PartitionOperator>, plan.partitions != 0},
-        {make_workload<StateTrialRun>, chosen(plan.state_trial, dead_letters && state_trial_seed(plan) % 8 == 0)},
+        {make_workload<StateTrialRun>, chosen(plan.state_trial, dead_letters && state_trial_seed(plan) % 4 == 0)},
         {make_workload<BackupRun>, plan.backups != 0},
         {make_workload<DiskFiller>, plan.fills_disk != 0 || plan.small_disks != 0},
         {make_workload<RisingLevel>, plan.rising_level != 0},
         {make_workload<Accounts>, plan.accounts != 0 && has_usual_limits(plan)},
         {make_workload<TopicRun>, plan.topics != 0},
         {make_workload<ScriptAt<Stage::stable, try_stuck_subscriber>>, plan.topics != 0 && has_space},
+        {make_workload<Revocations>, true},
         {make_workload<HostileRun>, !plan.attacks.empty()},
     };
     std::vector<MakeWorkload> on;
