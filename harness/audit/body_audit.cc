@@ -8,7 +8,6 @@
 #include "harness/invariants/durable_bodies.h"
 #include "system/base/checksum.h"
 #include "system/replica/group/group_replica.h"
-#include "system/storage/snapshot_file.h"
 
 namespace quern::harness {
 
@@ -59,10 +58,7 @@ void BodyAudit::check_snapshot_file(NodeId self, GroupId group) {
     DurableLog& disk = cluster_.disk(self);
     const auto is_safe = [&] {
         const DurableLog::Group* log = disk.find(group);
-        if (log == nullptr || !log->snapshot) return true;
-        const std::string path = storage::snapshot_path(group, log->snapshot);
-        const sim::InodeRef file = cluster_.machine(self).disk().platter().find_durable(path);
-        return file && !file->dirty();
+        return log == nullptr || !log->snapshot || disk.has_snapshot_file(group, log->snapshot);
     };
     if (is_safe() || (damaged_ && damaged_(self))) return;
     disk.look();

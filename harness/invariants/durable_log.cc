@@ -10,6 +10,7 @@
 
 #include "harness/invariants/wal_replay.h"
 #include "system/base/checksum.h"
+#include "system/storage/snapshot_file.h"
 
 namespace quern::harness {
 
@@ -135,6 +136,11 @@ void DurableLog::note_settled(const std::vector<uint64_t>& numbers) {
 bool DurableLog::was_dropped(uint64_t sequence) const {
     return std::any_of(settled_.upper_bound(segment_), settled_.end(),
                        [sequence](const auto& later) { return sequence >= later.second; });
+}
+
+bool DurableLog::has_snapshot_file(GroupId group, LogIndex index) const {
+    const sim::InodeRef file = machine_.disk().platter().find_durable(storage::snapshot_path(group, index));
+    return file && !file->dirty();
 }
 
 void DurableLog::look() {

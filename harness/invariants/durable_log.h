@@ -44,6 +44,8 @@ public:
     uint64_t owner() const { return owner_; }
     // Returns the group's log as of the last look; nullptr if the disk has none.
     const Group* find(GroupId group) const;
+    // True if the name and all bytes of the snapshot's file are durable now.
+    bool has_snapshot_file(GroupId group, LogIndex index) const;
     // Reads what became durable since the last look.
     void look();
     // Reads the whole log again.

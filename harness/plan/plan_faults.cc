@@ -103,7 +103,39 @@ void draw_fault_points(RunPlan& plan, const PlanDraws& w) {
     if (w.one_of(25, {0, 1}) == 1) hurry_clients(plan, 700);
 }
 
-bool needs_undamaged_disks(const RunPlan& plan) { return kind_of(static_cast<Drill>(plan.drill)).undamaged; }
+// The other half of such seeds keep their damage, at the cost of the drill.
+bool needs_undamaged_disks(const RunPlan& plan) {
+    return kind_of(static_cast<Drill>(plan.drill)).undamaged && PlanDraws(plan.seed, Concern::faults).chance(40, 50);
+}
+
+// One replica misses the last entries, and the next loses them while the third is down. Faults at independent times
+// hardly ever leave two readable logs that end alike.
+void add_damaged_majority(RunPlan& plan, const PlanDraws& w, FaultWindow window) {
+    if (plan.replication != 3 || plan.founders != 0 || needs_undamaged_disks(plan) || !w.chance(41, 15)) return;
+    std::vector<std::string> nodes;
+    for (int64_t i = 1; i <= plan.storage_nodes; ++i) nodes.push_back("s" + std::to_string(i));
+    const sim::Atlas atlas = atlas_of(plan);
+    const auto worn = std::ranges::find_if(nodes, [&](const std::string& one) { return atlas.permits_machine(one); });
+    if (worn == nodes.end() || window.length_ms < 3'000) return;
+    std::ranges::rotate(nodes, worn);
+    const int64_t at_ms = window.from_ms + w.between(42, 200, window.length_ms - 2'000);
+    uint32_t id = 900'100;  // above all that are drawn
+    const auto add = [&](sim::FaultKind kind, size_t node, int64_t after_ms, int64_t lasts_ms) -> sim::Fault& {
+        sim::Fault& fault = plan.faults.faults.emplace_back();
+        fault.id = id++;
+        fault.kind = kind;
+        fault.at.ns = Duration::milliseconds(at_ms + after_ms).ns;
+        fault.lasts = Duration::milliseconds(lasts_ms);
+        fault.a = {nodes[node]};
+        return fault;
+    };
+    add(sim::FaultKind::kill, 1, -200, 700);
+    add(sim::FaultKind::kill, 2, 0, 2'000);
+    add(sim::FaultKind::kill, 0, 0, 500);
+    sim::Fault& rot = add(sim::FaultKind::bit_rot, 0, 100, 0);
+    rot.file_class = "wal";
+    rot.parameters = {{"newest_bytes", 256 << 10}, {"count", 128}};
+}
 
 // Crashes stay, but nothing rots or is lost in them.
 void remove_damage(RunPlan& plan) {
@@ -203,6 +235,7 @@ void add_swarm_faults(RunPlan& plan, const SwarmWeights& towards) {
     }
     for (sim::Fault& fault : faults) fault.at.ns += Duration::milliseconds(window.from_ms).ns;
     outlast(plan);
+    add_damaged_majority(plan, w, window);
     plan.faults.sort();
     aim_at_short_states(plan, w);
     if (plan.founders > 0) plan.bare_quorum = w.one_of(34, {1, 2, 2});
