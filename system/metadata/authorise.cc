@@ -38,6 +38,7 @@ bool conditions_hold(const Statement& statement, const UserRecord& user, const Q
 bool is_exempt_from(const Statement& deny, const UserRecord& user, Action action, const QueueRecord& queue,
                     const RequestFacts* request) {
     if (action == Action::set_attributes && user.id == queue.owner) return true;
+    if (PLANTED(owner_deletes_despite_deny) && action == Action::delete_queue && user.id == queue.owner) return true;
     const bool manages =
         action == Action::get_attributes || action == Action::set_attributes || action == Action::delete_queue;
     return (deny.conditions.empty() || manages || request == nullptr) && allowed(user, Action::administer, "");

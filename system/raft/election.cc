@@ -13,6 +13,7 @@ bool Raft::is_electable() const {
     if (recovering_ && !PLANTED(damaged_replica_campaigns)) return false;
     if (is_voter(configuration(), options_.self)) return true;
     if (PLANTED(learner_campaigns) && contains(configuration().learners, options_.self)) return true;
+    if (PLANTED(removed_voter_never_campaigns) && !is_leader()) return false;
     return configurations_.latest_index() > commit_ && configurations_.voter_since(commit_, options_.self);
 }
 

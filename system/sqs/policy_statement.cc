@@ -6,6 +6,7 @@
 #include <array>
 #include <span>
 
+#include "system/base/planted/planted_bug.h"
 #include "system/base/telemetry/log.h"
 #include "system/metadata/authorise.h"
 #include "system/metadata/condition_values.h"
@@ -231,7 +232,8 @@ bool is_about(const PolicyJson& statement, bool denies, const PolicyScope& scope
     const bool excepts = statement.contains("NotResource");
     const std::vector<std::string> resources = texts_of(statement, excepts ? "NotResource" : "Resource");
     const std::string arn = resource_arn(scope);
-    const bool any_region = denies != excepts || caller.own_region.empty();
+    const bool any_region =
+        denies != excepts || caller.own_region.empty() || (!denies && PLANTED(allow_for_any_region));
     const bool is_named = std::ranges::any_of(resources, [&](std::string_view pattern) {
         const std::string_view region = any_region ? field_of_arn(pattern, 3) : caller.region;
         const std::string there = fmt::format("arn:{}:{}:{}:{}:{}", field_of_arn(pattern, 1), field_of_arn(arn, 2),

@@ -462,6 +462,8 @@
       "an idle leader never proposes to hibernate") \
     X(transfer_target_waits, "raft", \
       "the target of a leadership transfer does not start an election") \
+    X(removed_voter_never_campaigns, "raft", \
+      "a node whose removal is not committed does not run for election") \
     X(refusal_hides_partition, "client", \
       "a client forgets a partition at which a request was refused") \
     X(permission_changed_twice, "door", \
@@ -613,6 +615,8 @@
       "a signature holds for ever") \
     X(unsigned_target_accepted, "sqs", \
       "the header that names the action need not be signed") \
+    X(allow_for_any_region, "sqs", \
+      "an Allow for a queue of another region applies") \
     X(known_connection_unchecked, "door", \
       "a signature is not checked if the last request had the same credential") \
     /* faults of the second release, where features met */ \
@@ -665,12 +669,22 @@
       "the status of a queue lacks the send time of its oldest message") \
     X(repeated_poll_waits, "replica", \
       "a repeated receive waits for a new message, like a first one") \
+    X(learner_votes_without_bodies, "replica", \
+      "a learner that lacks bodies becomes a voter") \
+    X(settled_without_barrier, "replica", \
+      "a leader settles its group without proving that it still leads") \
+    X(absent_voter_has_room, "replica", \
+      "sends are accepted while one voter is absent and another is full") \
     X(queue_moves_across_cut, "metadata", \
       "queues move between groups while a backup is being taken") \
     X(share_not_read_back, "metadata", \
       "a user's share is lost when a snapshot or backup of the catalogue is read") \
     X(move_loses_tags, "metadata", \
       "a queue loses its tags when it moves to another group") \
+    X(deny_is_no_revocation, "metadata", \
+      "a new deny grant does not count as a permission taken away") \
+    X(owner_deletes_despite_deny, "metadata", \
+      "a queue's owner may delete it although its policy denies that") \
     X(page_restored_twice, "queue", \
       "a page of a backup that comes again is appended again") \
     X(error_of_first_in_batch, "balancer", \
@@ -692,6 +706,8 @@
       "a late verdict that a queue is missing also discards later messages") \
     X(delivered_message_stays, "queue", \
       "a topic keeps a message that its last recipient is done with") \
+    X(error_filter_not_in_snapshot, "queue", \
+      "a snapshot or move drops the error filter of a redrive") \
     X(diversion_in_doubt, "balancer", \
       "a batch whose target has not responded goes to the dead-letter queue") \
     X(relays_never_used, "balancer", \

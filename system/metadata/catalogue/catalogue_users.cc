@@ -166,7 +166,7 @@ CatalogueState::Result CatalogueState::run(const AddGrant& command) {
     if (record.grants == found->second.grants) return found->second;
     if (ends_administration(found->second, record)) return last_administrator(command.user);
     record = update_user(std::move(record));
-    if (command.grant.effect == Effect::deny) policy_version = version;
+    if (command.grant.effect == Effect::deny && !PLANTED(deny_is_no_revocation)) policy_version = version;
     return record;
 }
 

@@ -235,7 +235,7 @@ bool ExtrasWriter::write_next(const QueueData& data, ByteWriter out) {
         out.u8(part_++);
         out.text(sieve->source);
         out.varint(sieve->from.value);
-        if (sieve->error) out.u32(*sieve->error);
+        if (sieve->error && !PLANTED(error_filter_not_in_snapshot)) out.u32(*sieve->error);
         return true;
     }
     if (part_ > shares_part || data.extras->shares.empty()) return backlogs_.write_next(data.extras->backlogs, out);

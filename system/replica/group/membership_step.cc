@@ -24,7 +24,7 @@ std::string lack_of(const raft::PeerStatus& peer, LogIndex caught_up_from) {
     if (!peer.active) return fmt::format("node {} does not answer", id);
     if (peer.recovering) return fmt::format("node {} is repairing its log", id);
     if (peer.match < caught_up_from) return fmt::format("node {} is catching up", id);
-    if (peer.lacks_bodies) return lacks_bodies(peer.id);
+    if (peer.lacks_bodies && !(peer.learner && PLANTED(learner_votes_without_bodies))) return lacks_bodies(peer.id);
     return {};
 }
 

@@ -83,7 +83,8 @@ std::optional<Error> SpaceCheck::check_majority() const {
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
         if (full == 0) continue;
         const bool full_suffice = metadata::blocks_majority(full, voters->size());
-        const size_t unusable = full + (full_suffice ? 0 : count_absent(*replica_, host_, *voters));
+        const size_t unusable =
+            full + (full_suffice || PLANTED(absent_voter_has_room) ? 0 : count_absent(*replica_, host_, *voters));
         if (!metadata::blocks_majority(unusable, voters->size())) continue;
         return Error(ErrorCode::insufficient_storage,
                      fmt::format("too many replicas {}have full disks to form a majority; deletes and purges are still "

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "system/base/planted/planted_bug.h"
 #include "system/metadata/planner/planner.h"
 #include "system/replica/group/membership_step.h"
 
@@ -75,6 +76,12 @@ void ReplicaMoves::settle(GroupReplica& group, const metadata::GroupRecord& reco
     // Once the log is cut, the index is that of a replica's own snapshot. An earlier leader's may have been higher.
     const LogIndex index = std::max(group.core().configuration_index(), record.settled_at);
     const metadata::SettleGroup command{record.id, record.target, index, record.version};
+    if (PLANTED(settled_without_barrier)) {
+        return calls_.change(command, guard_.wrap([this, id = record.id, term = move.term](const Result<void>&) {
+            watch_.mark();
+            settled(id, term);
+        }));
+    }
     group.read_barrier(guard_.wrap([this, command, term = move.term](const Result<void>& read) {
         const GroupReplica* still = groups_.replica(command.group);
         if (!read || still == nullptr || still->status().term != term) return settled(command.group, term);
