@@ -67,6 +67,9 @@ set_tests_properties(planted_bugs.a_campaign_has_its_canary PROPERTIES
 add_test(NAME planted_bugs.steps_of_turns_are_counted
          COMMAND quern-sim-planted run --seeds 1..1 --json)
 set_tests_properties(planted_bugs.steps_of_turns_are_counted PROPERTIES PASS_REGULAR_EXPRESSION "\"longest_turn\": *[1-9]")
+add_test(NAME planted_bugs.loading_a_snapshot_is_no_long_turn
+         COMMAND quern-sim-planted replay --quiet
+                 --plan ${CMAKE_CURRENT_LIST_DIR}/plans/restored_node_loads_a_large_snapshot.plan)
 add_test(NAME planted_bugs.a_campaign_without_canary_is_void
          COMMAND sh -c "cp $<TARGET_FILE:quern-sim> lone-sim && ./lone-sim run --seeds 1..3")
 set_tests_properties(planted_bugs.a_campaign_without_canary_is_void PROPERTIES PASS_REGULAR_EXPRESSION "VOID")
