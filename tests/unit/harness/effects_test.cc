@@ -232,11 +232,16 @@ TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease)
     const auto violated = [](int64_t lease_ms, std::optional<Duration> attempt) {
         LoggedHistory h;
         h.logged_send(10, "a", 1);
-        h.visibility = lease_ms;
-        const Operation unseen = h.receive(20, "a", 1, 1);
+        const auto receive = [&](int64_t at, uint32_t epoch) -> Operation& {
+            Operation& op = h.receive(at, "a", 1, epoch);
+            op.visibility_ms = lease_ms;
+            op.seen[0].leased_until = op.at.time.plus_ms(lease_ms);
+            return op;
+        };
+        const Operation unseen = receive(20, 1);
         h.history.operations.pop_back();
         h.log_receive(unseen);
-        Operation& op = h.receive(200, "a", 1, 2);
+        Operation& op = receive(200, 2);
         op.invoked_ns = unseen.invoked_ns;
         h.log_receive(op);
         return h.violated({{}, true, attempt});
