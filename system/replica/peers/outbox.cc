@@ -20,10 +20,10 @@ bool carries_the_log(raft::MessageKind kind) {
            kind == MessageKind::heartbeat_request || kind == MessageKind::heartbeat_response;
 }
 
-std::vector<wire::RaftMessage> those_with_entries(std::span<const wire::RaftMessage> messages, bool with) {
+std::vector<wire::RaftMessage> select_appends(std::span<const wire::RaftMessage> messages, bool appends) {
     std::vector<wire::RaftMessage> some;
     for (const wire::RaftMessage& message : messages) {
-        if (message.message.entries.empty() != with) some.push_back(message);
+        if ((message.message.kind == raft::MessageKind::append_request) == appends) some.push_back(message);
     }
     return some;
 }
@@ -119,13 +119,13 @@ void Outbox::send(link::Link& link, std::span<const wire::RaftMessage> messages)
     }
 }
 
-// Sends on a link whose queue is long. Votes and heartbeats go before what clients have sent. Messages with entries are
-// dropped if there is too much, as on a network that cannot keep up: raft sends them again, while a full queue would
-// end the link.
+// Sends on a link whose queue is long. Votes and heartbeats go before what clients have sent. Appends keep their
+// order, also empty ones, which the follower would otherwise reject. They are dropped if there is too much, as on a
+// network that cannot keep up: raft sends them again, while a full queue would end the link.
 void Outbox::send_on_full(link::Link& link, std::span<const wire::RaftMessage> messages) {
-    const std::vector<wire::RaftMessage> small = those_with_entries(messages, false);
+    const std::vector<wire::RaftMessage> small = select_appends(messages, false);
     if (!small.empty()) link.send_first(raft_frame(wire::encode_raft(small)));
-    const std::vector<wire::RaftMessage> large = those_with_entries(messages, true);
+    const std::vector<wire::RaftMessage> large = select_appends(messages, true);
     if (large.empty()) return;
     wire::Encoded encoded = wire::encode_raft(large);
     if (link.queued_bytes() + encoded.attachments.size() > env_.tuning.raft_queued_bytes_max) return;

@@ -152,6 +152,19 @@ TEST_F(OutboxToPeer, a_full_link_is_spared_entries_and_stays) {
     EXPECT_EQ(downs, 0);
 }
 
+TEST_F(OutboxToPeer, an_empty_append_does_not_overtake_entries) {
+    add_appends(8, mib);
+    outbox.flush();
+    raft::Message empty = append(0, 0).message;
+    empty.to = NodeId(2);
+    empty.index = LogIndex(1000);
+    outbox.add(Uuid{}, empty);
+    outbox.flush();
+    world.run_for(Duration::seconds(60));
+    ASSERT_EQ(peer.numbers.size(), 9u);
+    EXPECT_EQ(peer.numbers.back(), 1000u);
+}
+
 // The simulator uses this to make frames arrive late.
 TEST_F(OutboxToPeer, a_frame_that_is_repeated_comes_after_a_later_one) {
     EXPECT_EQ(numbers_if_repeated(Duration::milliseconds(100)), (std::vector<uint64_t>{0, 0, 1, 0}));
