@@ -73,15 +73,23 @@ void Supervisor::see_to_stopped() {
 void Supervisor::restart_later(const std::string& name, const Error& error) {
     bed_.tell("stopped", fmt::format("{}: {}", name, error.to_string()));
     sim::Machine& machine = *bed_.world().find(name);
-    const uint32_t life = machine.life();
-    auto restart = [this, &machine, life] {
-        if (machine.life() != life) return;
-        if (!core_.empty() && std::find(core_.begin(), core_.end(), &machine) == core_.end()) return;
-        if (machine.running()) machine.kill();
-        machine.start();
-    };
     bed_.world().scheduler().after(restart_pause, sim::world_owner, sim::EventKind::user, machine.identity(),
-                                   std::move(restart));
+                                   [this, &machine, life = machine.life()] { restart(machine, life); });
+}
+
+void Supervisor::restart(sim::Machine& machine, uint32_t life) {
+    if (machine.life() != life) return;
+    if (!core_.empty() && std::ranges::count(core_, &machine) == 0) return left_down_.push_back({&machine, life});
+    if (machine.running()) machine.kill();
+    machine.start();
+}
+
+// The heal starts the machines that are not running.
+void Supervisor::keep_up(std::vector<sim::Machine*> core) {
+    core_ = std::move(core);
+    for (const auto& [machine, life] : std::exchange(left_down_, {})) {
+        if (machine->running()) restart(*machine, life);
+    }
 }
 
 void Supervisor::check_stops() {

@@ -38,20 +38,23 @@ public:
     // Has `look` called at the end of each run_until(), and so every 100 ms of a wait(). An empty one ends that.
     void after_each_run(Callback<void()> look) { after_each_run_ = std::move(look); }
 
-    // Sets the core, when the faults are over: from now on only its machines are restarted.
-    void keep_up(std::vector<sim::Machine*> core) { core_ = std::move(core); }
+    // Sets the core, when the faults are over: from now on only its machines are restarted. That includes
+    // those whose node had stopped while they were outside the core.
+    void keep_up(std::vector<sim::Machine*> core);
     // Returns the core; empty before keep_up().
     const std::vector<sim::Machine*>& core() const { return core_; }
 
 private:
     void see_to_stopped();
     void restart_later(const std::string& name, const Error& error);
+    void restart(sim::Machine& machine, uint32_t life);
     void check_stops();
     void check_deadlines();
 
     TestBed& bed_;
     const FaultInjector& faults_;
     std::vector<sim::Machine*> core_;
+    std::vector<std::pair<sim::Machine*, uint32_t>> left_down_;  // with the life in which the node stopped
     Callback<void()> after_each_run_;
     size_t stops_seen_ = 0;
     size_t failures_seen_ = 0;
