@@ -21,7 +21,8 @@ struct PoisonMessages : Script {
         call(wire::SendRequest{std::vector(count, entry)});
         for (int round = 0; round < 2; ++round) call(wire::ReceiveRequest{count, 0, 0});
         call(wire::SendRequest{{entry}});
-        const auto received = call(wire::ReceiveRequest{1, 0, 0});
+        // With a lease of no length, each retry would count as a receive, and make this message a dead letter too.
+        const auto received = call(wire::ReceiveRequest{1, 0, liveness_bound.to_milliseconds()});
         const auto have_moved = [this] {
             const auto status = call(wire::QueueStatusRequest{});
             return status && std::get<wire::QueueStatusResponse>(status->body).transfers.leaving == 0;
