@@ -10,7 +10,6 @@
 
 #include "harness/invariants/wal_replay.h"
 #include "system/base/checksum.h"
-#include "system/storage/snapshot_file.h"
 
 namespace quern::harness {
 
@@ -139,7 +138,8 @@ bool DurableLog::was_dropped(uint64_t sequence) const {
 }
 
 bool DurableLog::has_snapshot_file(GroupId group, LogIndex index) const {
-    const sim::InodeRef file = machine_.disk().platter().find_durable(storage::snapshot_path(group, index));
+    const std::string path = fmt::format("snapshots/g{:06}-{:016x}.snap", group.value, index.value);
+    const sim::InodeRef file = machine_.disk().platter().find_durable(path);
     return file && !file->dirty();
 }
 

@@ -124,6 +124,7 @@ TEST(CampaignJunit, escapes_any_text_and_bounds_its_cases) {
     failed.result.violations.push_back({"Q1", "<a & \"b\">\x01\xff é", 5});
     add_report(result, failed, {});
     for (uint64_t seed = 2; seed <= 10'003; ++seed) add_report(result, report_of(seed), {});
+    result.is_default = false;  // or it would be void
     const std::string xml = result.to_junit();
     for (const char* wanted :
          {"&lt;a &amp; &quot;b&quot;&gt;\\x01\xEF\xBF\xBD é", R"(tests="10002" failures="1")",

@@ -238,11 +238,11 @@ TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease)
             op.seen[0].leased_until = op.at.time.plus_ms(lease_ms);
             return op;
         };
-        const Operation unseen = receive(20, 1);
+        h.log_receive(receive(20, 1));
+        const int64_t invoked_ns = h.history.operations.back().invoked_ns;
         h.history.operations.pop_back();
-        h.log_receive(unseen);
         Operation& op = receive(200, 2);
-        op.invoked_ns = unseen.invoked_ns;
+        op.invoked_ns = invoked_ns;
         h.log_receive(op);
         return h.violated({{}, true, attempt});
     };
