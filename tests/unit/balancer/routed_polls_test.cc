@@ -1,6 +1,7 @@
 // Tests how long a poll waits at its leader, and at the next one.
 #include <gtest/gtest.h>
 
+#include "system/metadata/validate.h"
 #include "tests/unit/balancer/routing.h"
 
 namespace quern::balancer {

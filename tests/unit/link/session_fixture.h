@@ -121,7 +121,7 @@ struct Session : testing::Test {
         };
         a.env().network.connect({"b", 9}, [&](Result<std::unique_ptr<Connection>> c) {
             raw = std::move(*c);
-            if (!bytes.empty()) raw->write(Buffer::copy_of(bytes), [](Result<void>) {});
+            if (!bytes.empty()) raw->write(Buffer::copy_of(bytes), [](const Result<void>&) {});
             read();
         });
         EXPECT_TRUE(wait([&] { return ended; }, Duration::seconds(20)));

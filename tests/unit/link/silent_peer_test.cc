@@ -14,7 +14,7 @@ TEST_F(Session, a_silent_peer_is_dropped_when_a_request_has_waited_long_enough) 
     ASSERT_TRUE(wait([&] { return link.up(); }));
     const auto request_for = [&](int64_t ms) {
         link.request(wire::FrameKind::request, message(), a.env().clock.now() + Duration::milliseconds(ms),
-                     [](Result<wire::Frame>) {});
+                     [](const Result<wire::Frame>&) {});
     };
     request_for(500);
     world.run_for(Duration::seconds(1));
