@@ -257,8 +257,8 @@ void Session::refuse(uint64_t id, const wire::Operation* operation, Error error)
 
 void Session::send(uint64_t id, wire::Encoded response) {
     if (identity_.release.may_be_first()) response = identity_.release.readable(std::move(response));
-    BufferChain frame =
-        wire::encode_frame(wire::FrameKind::response, id, std::move(response.head), std::move(response.attachments));
+    BufferChain frame = wire::encode_frame(wire::FrameKind::response, id, std::move(response.head),
+                                           std::move(response.attachments), connection_->body_checksum());
     connection_->send_answer(std::move(frame));
 }
 

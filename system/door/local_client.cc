@@ -1,6 +1,6 @@
 #include "system/door/local_client.h"
 
-#include "system/door/pipe.h"
+#include "system/link/pipe.h"
 
 namespace quern::door {
 
@@ -23,7 +23,7 @@ LocalClient::LocalClient(Env& env, balancer::LocalAccess& balancer, const http::
 
 void LocalClient::connect(const Endpoint&, Callback<void(Result<std::unique_ptr<Connection>>)> done) {
     env_.loop.post(guard_.wrap([this, done = std::move(done)]() mutable {
-        auto [ours, theirs] = make_pipe(env_.loop, from_, secure_);
+        auto [ours, theirs] = link::make_pipe(env_.loop, from_, secure_);
         balancer_.accept(std::move(theirs));
         done(std::move(ours));
     }));

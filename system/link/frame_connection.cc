@@ -5,6 +5,7 @@
 #include "system/base/limits.h"
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/link/pipe.h"
 
 namespace quern::link {
 
@@ -16,6 +17,7 @@ public:
          FrameConnection& owner)
         : env_(env),
           connection_(std::move(connection)),
+          pipe_(dynamic_cast<PipeEnd*>(connection_.get())),
           decoder_(options.body_bytes_max),
           out_bytes_max_(options.out_bytes_max != 0 ? options.out_bytes_max : env.tuning.connection_out_bytes_max),
           handler_(&handler),
@@ -31,6 +33,7 @@ public:
     void cut_short(BufferChain last_frame);
 
     bool open() const { return state_ == State::open; }
+    bool is_pipe() const { return pipe_ != nullptr; }
     wire::FrameDecoder& decoder() { return decoder_; }
     void set_handler(FrameHandler& handler) { handler_ = &handler; }
     void set_out_bytes_max(size_t bytes) { out_bytes_max_ = bytes; }
@@ -58,6 +61,8 @@ private:
     }
     void read_more();
     void on_read(Result<size_t> size);
+    void on_taken(Result<BufferChain> frames);
+    void on_decoded(Result<void> result);
     void deliver();
     void deliver_later();
     void on_deliver_posted();
@@ -74,6 +79,7 @@ private:
 
     Env& env_;
     std::unique_ptr<Connection> connection_;
+    PipeEnd* const pipe_;  // the connection, if its peer is in this process
     wire::FrameDecoder decoder_;
     size_t out_bytes_max_;
     FrameHandler* handler_;
@@ -116,6 +122,7 @@ void FrameConnection::Impl::start() {
 void FrameConnection::Impl::read_more() {
     if (reading_ || paused_ || read_end_ || !open()) return;
     reading_ = true;
+    if (pipe_ != nullptr) return pipe_->take(weakly(&Impl::on_taken));
     if (const size_t bytes = decoder_.wanted_bytes(); bytes > wire::FrameDecoder::chunk_bytes_quiet) {
         if (!handler_->on_frame_begins(*owner_, bytes)) decoder_.skip_frame();
     }
@@ -132,22 +139,33 @@ void FrameConnection::Impl::on_read(Result<size_t> size) {
             Error(ErrorCode::connection_closed,
                   decoder_.mid_frame() ? "the peer closed in the middle of a frame" : "the peer closed the connection");
     } else {
-        heard_ = env_.clock.now();
-        Result<void> taken = decoder_.consumed(*size, decoded_);
-        const bool completed = !decoded_.empty();
-        for (wire::Frame& frame : decoded_) {
-            arrived_bytes_ += frame.body.size();
-            arrived_.push_back(std::move(frame));
-        }
-        decoded_.clear();
-        if (!decoder_.mid_frame()) {
-            frame_begun_ = Instant::never();
-        } else if (completed || frame_begun_ == Instant::never()) {
-            frame_begun_ = heard_;
-        }
-        if (!taken) read_end_ = std::move(taken.error());
+        on_decoded(decoder_.consumed(*size, decoded_));
     }
     deliver();
+}
+
+void FrameConnection::Impl::on_taken(Result<BufferChain> frames) {
+    if (!frames) return on_read(fail(std::move(frames.error())));
+    if (frames->empty() || !open()) return on_read(size_t{0});
+    reading_ = false;
+    on_decoded(decoder_.take_whole(std::move(*frames), decoded_));
+    deliver();
+}
+
+void FrameConnection::Impl::on_decoded(Result<void> result) {
+    heard_ = env_.clock.now();
+    const bool completed = !decoded_.empty();
+    for (wire::Frame& frame : decoded_) {
+        arrived_bytes_ += frame.body.size();
+        arrived_.push_back(std::move(frame));
+    }
+    decoded_.clear();
+    if (!decoder_.mid_frame()) {
+        frame_begun_ = Instant::never();
+    } else if (completed || frame_begun_ == Instant::never()) {
+        frame_begun_ = heard_;
+    }
+    if (!result) read_end_ = std::move(result.error());
 }
 
 // Delivers frames. Callers hold a shared_ptr to this object, since a handler may destroy the FrameConnection.
@@ -338,6 +356,10 @@ FrameConnection::FrameConnection(Env& env, std::unique_ptr<Connection> connectio
     : impl_(std::make_shared<Impl>(env, std::move(connection), options, handler, *this)) {}
 
 FrameConnection::~FrameConnection() { impl_->detach(); }
+
+wire::BodyChecksum FrameConnection::body_checksum() const {
+    return impl_->is_pipe() ? wire::BodyChecksum::omitted : wire::BodyChecksum::computed;
+}
 
 void FrameConnection::start() { impl_->start(); }
 bool FrameConnection::send(BufferChain frame) { return impl_->send(std::move(frame)); }

@@ -47,6 +47,8 @@ public:
 
     // Starts reading. Call once, when the handler is ready.
     void start();
+    // Says whether frames for this connection need the checksum of their bodies. Those that stay in the process do not.
+    wire::BodyChecksum body_checksum() const;
     // Queues a frame. Frames queued within one turn of the loop leave in one write. If out_bytes_max would be exceeded,
     // it returns false, and the connection ends with overloaded.
     bool send(BufferChain frame);

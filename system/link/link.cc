@@ -313,7 +313,8 @@ uint64_t Link::request(wire::FrameKind kind, wire::Encoded message, Instant dead
     }
     pending_.add(id, {env_.clock.now(), deadline, std::move(done), user});
     arm_deadline_timer();
-    BufferChain frame = wire::encode_frame(kind, id, std::move(message.head), std::move(message.attachments));
+    BufferChain frame = wire::encode_frame(kind, id, std::move(message.head), std::move(message.attachments),
+                                           connection_->body_checksum());
     if (kind == wire::FrameKind::ping) {
         connection_->send_first(std::move(frame));
     } else if ((!pending_.any_waits() && connection_->queued_bytes() < env_.tuning.link_window_bytes) ||

@@ -32,23 +32,25 @@ void write_header(const Header& from, uint8_t* header) {
     store<uint32_t>(header + frame_offset::header_checksum, crc32c({header, frame_offset::header_checksum}));
 }
 
-BufferChain one_part(FrameKind kind, uint64_t request_id, const Buffer& head) {
+BufferChain one_part(FrameKind kind, uint64_t request_id, const Buffer& head, BodyChecksum checksum) {
     const size_t padded = padded_bytes(head.size());
     MutableBuffer block(frame_header_bytes + padded);
     uint8_t* body = block.data() + frame_header_bytes;
     std::copy(head.data(), head.data() + head.size(), body);
     std::memset(body + head.size(), 0, padded - head.size());
-    write_header({kind, request_id, head.size(), static_cast<uint32_t>(head.size()), crc32c(head.span())},
-                 block.data());
+    const uint32_t body_checksum = checksum == BodyChecksum::computed ? crc32c(head.span()) : 0;
+    write_header({kind, request_id, head.size(), static_cast<uint32_t>(head.size()), body_checksum}, block.data());
     return std::move(block).freeze();
 }
 
 // Puts a frame together. The header and the zeros behind the body share one block; `body` between them is not copied.
-BufferChain assemble(FrameKind kind, uint64_t request_id, size_t head_bytes, BufferChain body) {
+BufferChain assemble(FrameKind kind, uint64_t request_id, size_t head_bytes, BufferChain body, BodyChecksum checksum) {
     QUERN_ASSERT(body.size() <= UINT32_MAX - 8);
     const auto body_bytes = static_cast<uint32_t>(body.size());
     uint32_t body_checksum = 0;
-    for (const Buffer& part : body.parts()) body_checksum = crc32c(part.span(), body_checksum);
+    if (checksum == BodyChecksum::computed) {
+        for (const Buffer& part : body.parts()) body_checksum = crc32c(part.span(), body_checksum);
+    }
     const size_t padding = padded_bytes(body_bytes) - body_bytes;
     MutableBuffer block(frame_header_bytes + padding);
     write_header({kind, request_id, head_bytes, body_bytes, body_checksum}, block.data());
@@ -63,16 +65,17 @@ BufferChain assemble(FrameKind kind, uint64_t request_id, size_t head_bytes, Buf
 
 }  // namespace
 
-BufferChain encode_frame(FrameKind kind, uint64_t request_id, Buffer head, BufferChain attachments) {
+BufferChain encode_frame(FrameKind kind, uint64_t request_id, Buffer head, BufferChain attachments,
+                         BodyChecksum checksum) {
     const size_t head_bytes = head.size();
-    if (attachments.empty() && head_bytes <= copied_bytes_max) return one_part(kind, request_id, head);
+    if (attachments.empty() && head_bytes <= copied_bytes_max) return one_part(kind, request_id, head, checksum);
     BufferChain body(std::move(head));
     body.append(std::move(attachments));
-    return assemble(kind, request_id, head_bytes, std::move(body));
+    return assemble(kind, request_id, head_bytes, std::move(body), checksum);
 }
 
 BufferChain encode_frame_body(FrameKind kind, uint64_t request_id, uint32_t head_bytes, Buffer body) {
-    return assemble(kind, request_id, head_bytes, BufferChain(std::move(body)));
+    return assemble(kind, request_id, head_bytes, BufferChain(std::move(body)), BodyChecksum::computed);
 }
 
 }  // namespace quern::wire

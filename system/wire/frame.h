@@ -66,9 +66,13 @@ struct Frame {
     Buffer attachments() const { return body.slice(head_bytes); }
 };
 
+// Only a frame for FrameDecoder::take_whole() may go without.
+enum class BodyChecksum : uint8_t { computed, omitted };
+
 // Makes the frame as it goes out; attachments are not copied. `head` is padded by its encoder to a multiple of 8 so
 // that attachments stay aligned.
-BufferChain encode_frame(FrameKind kind, uint64_t request_id, Buffer head, BufferChain attachments = {});
+BufferChain encode_frame(FrameKind kind, uint64_t request_id, Buffer head, BufferChain attachments = {},
+                         BodyChecksum checksum = BodyChecksum::computed);
 // As above for a body received as one piece and passed on unchanged.
 BufferChain encode_frame_body(FrameKind kind, uint64_t request_id, uint32_t head_bytes, Buffer body);
 
@@ -93,6 +97,9 @@ public:
     // Errors (all final): protocol_error (magic, kind, header or body checksum; the detail tells an HTTP or TLS client
     // what this port is), frame_too_large.
     Result<void> consumed(size_t size, std::vector<Frame>& frames);
+    // Takes the place of space() and consumed() for whole frames that encode_frame() has made in this process. Their
+    // bodies are not checked, and are copied only if they have several parts.
+    Result<void> take_whole(BufferChain encoded, std::vector<Frame>& frames) const;
     // Returns, after damage, an answer that a peer of another protocol understands, to be written before the connection
     // ends. An HTTP response if its first bytes were those of HTTP, plain text if they were those of TLS, else empty.
     Buffer farewell() const;

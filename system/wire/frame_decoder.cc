@@ -227,6 +227,31 @@ Result<void> FrameDecoder::consumed(size_t size, std::vector<Frame>& frames) {
     return {};
 }
 
+// A frame is one part, or its header is a part of its own.
+Result<void> FrameDecoder::take_whole(BufferChain encoded, std::vector<Frame>& frames) const {
+    const std::vector<Buffer> parts = encoded.take();
+    for (size_t next = 0; next < parts.size();) {
+        const Buffer& first = parts[next++];
+        const Result<size_t> size = check_header(first.data(), first.size());
+        if (!size) return fail(size.error());
+        const size_t body_bytes = load<uint32_t>(first.data() + frame_offset::body_bytes);
+        Frame& frame = frames.emplace_back(frame_without_body(first.data()));
+        if (first.size() == *size) {
+            frame.body = first.slice(frame_header_bytes, body_bytes);
+            continue;
+        }
+        QUERN_ASSERT(first.size() == frame_header_bytes);
+        MutableBuffer body(*size - frame_header_bytes);
+        for (std::span<uint8_t> rest = body.span(); !rest.empty(); ++next) {
+            QUERN_ASSERT(next < parts.size() && parts[next].size() <= rest.size());
+            std::memcpy(rest.data(), parts[next].data(), parts[next].size());
+            rest = rest.subspan(parts[next].size());
+        }
+        frame.body = std::move(body).freeze(body_bytes);
+    }
+    return {};
+}
+
 Buffer FrameDecoder::farewell() const {
     if (stranger_ == Stranger::none) return {};
     if (stranger_ == Stranger::tls) return Buffer::copy_of("this port does not use TLS\n");

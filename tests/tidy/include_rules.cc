@@ -137,7 +137,7 @@ const std::vector<Room>& door_rooms() {
          {}},
         {"system/door",
          {"system/base", "system/io", "system/http", "system/sqs", "system/sns"},
-         {"system/balancer/local_access.h", "system/client/client.h"},
+         {"system/balancer/local_access.h", "system/client/client.h", "system/link/pipe.h"},
          {}},
         {"system/json",
          {"system/base"},
