@@ -147,6 +147,8 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(entry_commands_target, 1, "Commands at which a log entry is full"),
     QUERN_LIMIT(entries_at_once, 1, "Entries that a leader proposes without a pause"),
     QUERN_LIMIT(entry_distance, 1, "Interval between entries beyond entries_at_once"),
+    QUERN_LIMIT(gathering_commands_min, 2, "Commands in flight from which an entry waits for more"),
+    {"gathering_time", 1, QUERN_MEMBER(tuning.gathering_time), false, "Longest wait of an entry for more commands", 1},
     QUERN_LIMIT(entries_under_way_max, 2, "Entries of one group in flight"),
     QUERN_LIMIT(busy_entry_bytes, 1024, "Bytes in flight at which a leader holds back further entries"),
     QUERN_LIMIT(busy_entry_messages, 8, "Messages in flight at which a leader holds back further entries"),

@@ -160,6 +160,9 @@ struct Tuning {
     // throughput, since it makes more entries with less in each.
     Duration entry_distance = Duration::milliseconds(4);
     size_t entries_under_way_max = 32;
+    // From so many commands in flight on, an entry waits for more of them, but only so long after the previous one left.
+    size_t gathering_commands_min = 8;
+    Duration gathering_time = Duration::milliseconds(2);
     // With this much under way, the entries themselves keep the disk or the loop busy. More of them would only hold up
     // others.
     size_t busy_entry_bytes = 256u << 10;

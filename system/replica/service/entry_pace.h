@@ -1,7 +1,10 @@
 // Decides when the next entry of a group's log may leave its leader. While few entries are under way, it leaves at
 // once. Beyond that, commands gather for the next entry (group commit). But an entry that misses the next write to the
 // disk has to wait for a whole further one. So while writes take long, entries still leave, a few milliseconds apart:
-// otherwise a few small commands, each in an entry of its own, would hold up everything behind them. Pure.
+// otherwise a few small commands, each in an entry of its own, would hold up everything behind them.
+//
+// Each entry costs every replica messages, wake-ups and a sync, more CPU time than several commands. So while many
+// commands are in flight, the next entry waits briefly until it has a good share of them. Pure.
 #pragma once
 
 #include <algorithm>
@@ -20,6 +23,7 @@ public:
     struct Load {
         size_t bytes = 0;
         size_t messages = 0;
+        size_t commands = 0;
     };
     // `tuning` must outlive this object.
     explicit EntryPace(const Tuning& tuning = usual_tuning) : tuning_(tuning) {}
@@ -33,6 +37,10 @@ public:
 
     void left(Instant now, const Load& entry) {
         QUERN_ASSERT(entries_.size() < under_way_max());
+        // If the wait has run out with nothing in flight, the load has gone.
+        if (entries_.empty() && entry.commands < commands_wanted()) peak_commands_ = 0;
+        load_.commands += entry.commands;
+        peak_commands_ = std::max(load_.commands, peak_commands_ - (peak_commands_ + 15) / 16);
         last_ = now;
         entries_.push_back({entry, now});
         load_.bytes += entry.bytes;
@@ -44,6 +52,7 @@ public:
         const auto [entry, left_at] = entries_.front();
         load_.bytes -= entry.bytes;
         load_.messages -= entry.messages;
+        load_.commands -= entry.commands;
         entries_.pop_front();
         return left_at;
     }
@@ -51,6 +60,7 @@ public:
     void forget_all() {
         entries_.clear();
         load_ = {};
+        peak_commands_ = 0;
     }
     size_t under_way() const { return entries_.size(); }
     // The size of all entries under way together.
@@ -59,6 +69,10 @@ public:
     Instant next() const {
         if (entries_.size() < tuning_.entries_at_once) return Instant{};
         return entries_.size() < under_way_max() ? last_ + tuning_.entry_distance : Instant::never();
+    }
+    // Returns until when so many commands should wait for more, if their entry has room.
+    Instant gathers_until(size_t commands) const {
+        return commands >= commands_wanted() ? Instant{} : last_ + tuning_.gathering_time;
     }
     // True if only a light entry may leave before one of those under way has ended.
     bool only_light() const {
@@ -69,6 +83,10 @@ public:
     void list_work(OpenWork& work) const { work.add("entries under way", entries_.size() + load_.bytes); }
 
 private:
+    // Less than the peak, so that an entry does not wait for the slowest clients.
+    size_t commands_wanted() const {
+        return peak_commands_ < tuning_.gathering_commands_min ? 0 : peak_commands_ - peak_commands_ / 7;
+    }
     // Entries that leave early while users wait for each other have room, too.
     size_t under_way_max() const {
         return std::max(tuning_.entries_under_way_max, tuning_.entries_at_once + tuning_.entries_extra_max);
@@ -78,6 +96,7 @@ private:
     Instant last_;
     std::deque<std::pair<Load, Instant>> entries_;
     Load load_;
+    size_t peak_commands_ = 0;  // the most that were in flight lately; it fades with each entry
 };
 
 }  // namespace quern::replica

@@ -51,6 +51,8 @@ public:
 
     bool empty() const { return first_.empty() && backlog_.empty(); }
     size_t size() const { return first_.size() + backlog_count_; }
+    // True if a further command would join the next entry.
+    bool fits_next_entry() const;
     // True if several users have commands waiting beyond the next entry, and those of the next entry have left.
     bool users_wait() const;
     // Returns how many bytes this user has waiting beyond the next entry.
@@ -71,7 +73,6 @@ private:
     };
 
     static uint64_t cost(const PendingCommand& command);
-    bool fits_next_entry() const;
     void add_first(PendingCommand next);
     void wait(PendingCommand next, bool reserved);
     void check_invariants() const;

@@ -71,6 +71,7 @@ void Proposals::put(Batch& batch, PendingCommand next) {
         return refuse(std::move(next.applied), Error(ErrorCode::deadline_exceeded, "the request waited too long"));
     }
     if (!batch.time) return refuse(std::move(next.applied), no_time_yet());
+    ++batch.load.commands;
     batch.load.bytes += next.bytes;
     batch.load.messages += messages_of(next.command);
     batch.commands.push_back(std::move(next.command));
@@ -105,7 +106,9 @@ void Proposals::gather_light(Batch& batch) {
 // Adds the commands that may leave now. The others go on gathering until the next entry is due, or one under way has
 // ended.
 void Proposals::fill(Batch& batch) {
-    const Instant next = pace_.next();
+    Instant next = pace_.next();
+    if (batch.commands.empty() && pending_.fits_next_entry())
+        next = std::max(next, pace_.gathers_until(pending_.size()));
     const bool due = next <= batch.begun;
     const bool too_large = next_is_too_large(batch);
     if (due && !too_large && !pace_.only_light()) return gather(batch, env_.tuning.entry_commands_target);
@@ -114,11 +117,9 @@ void Proposals::fill(Batch& batch) {
     // A user who asks for little need not wait until the entries of others are written. On a slow disk he would miss
     // the next write as well.
     if (due) return gather_light(batch);
-    if (next != Instant::never() && !pace_timer_.pending()) {
-        pace_timer_.start(next, [this] {
-            if (!pending_.empty()) replica_->wake_up();
-        });
-    }
+    pace_timer_.start_by(next, [this] {
+        if (!pending_.empty()) replica_->wake_up();
+    });
 }
 
 // An entry's sweep comes before its commands, so retention is restarted by an entry of its own that lets no time pass.

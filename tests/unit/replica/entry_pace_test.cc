@@ -49,5 +49,48 @@ TEST(EntryPace, much_under_way_lets_only_little_go_until_it_is_applied) {
     }
 }
 
+void commit(EntryPace& pace, size_t commands, Instant now = begun) {
+    pace.left(now, {.commands = commands});
+    pace.ended();
+}
+
+TEST(EntryPace, a_light_load_never_waits_for_more_commands) {
+    EntryPace pace;
+    for (int round = 0; round < 100; ++round) {
+        commit(pace, usual_tuning.gathering_commands_min - 1);
+        ASSERT_LE(pace.gathers_until(1), begun);
+    }
+}
+
+TEST(EntryPace, under_load_an_entry_waits_briefly_for_most_of_the_commands_in_flight) {
+    EntryPace pace;
+    pace.left(begun, {.commands = 40});
+    pace.left(begun, {.commands = 30});
+    EXPECT_EQ(pace.gathers_until(59), begun + usual_tuning.gathering_time);
+    EXPECT_LE(pace.gathers_until(60), begun);
+    pace.ended();
+    pace.ended();
+    EXPECT_EQ(pace.gathers_until(1), begun + usual_tuning.gathering_time);
+}
+
+TEST(EntryPace, after_a_burst_only_one_entry_waits_in_vain) {
+    EntryPace pace;
+    commit(pace, 200);
+    const Instant late = pace.gathers_until(1);
+    ASSERT_GT(late, begun);
+    commit(pace, 1, late);
+    EXPECT_LE(pace.gathers_until(1), late);
+}
+
+TEST(EntryPace, a_peak_fades_while_entries_overlap) {
+    EntryPace pace;
+    pace.left(begun, {.commands = 200});
+    for (int round = 0; round < 50; ++round) {
+        pace.left(begun, {.commands = 1});
+        pace.ended();
+    }
+    EXPECT_LE(pace.gathers_until(1), begun);
+}
+
 }  // namespace
 }  // namespace quern::replica

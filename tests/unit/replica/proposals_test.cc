@@ -59,6 +59,18 @@ TEST_F(ProposalsTest, what_comes_while_four_entries_are_written_gathers_for_the_
     EXPECT_EQ(entry_sizes(), (std::vector<size_t>{1, 1, 1, 1, 6}));
 }
 
+TEST_F(ProposalsTest, under_load_commands_of_several_turns_share_an_entry) {
+    agree_on_time();
+    machine.disk().set_slow_extra(Duration::milliseconds(5));
+    for (const size_t count : {14, 4, 4, 4, 1}) {
+        submit(count);
+        run_turn(world, env);
+    }
+    world.run_for(Duration::milliseconds(100));
+    EXPECT_EQ(entry_sizes(), (std::vector<size_t>{14, 12, 1}));
+    EXPECT_EQ(answers.size(), 27u);
+}
+
 TEST_F(ProposalsTest, commands_of_the_last_call_join_the_entry_as_far_as_it_has_room) {
     agree_on_time();
     submit(250);
