@@ -216,7 +216,7 @@ void Call::on_attempt_lost(Error error) {
     retry(error);
 }
 
-void Call::on_response(wire::Response response) {
+void Call::on_response(wire::Response&& response) {
     context_.cluster_time().saw(response.time, context_.env().clock.now());
     if (is_beyond_horizon(response.error)) context_.cluster_time().reset(response.time, context_.env().clock.now());
     if (response.error.code == ErrorCode::ok) return succeed(std::move(response));
@@ -386,7 +386,7 @@ void Call::refused(const Error& reason) {
 
 // --- the end ------------------------------------------------------------------------------------------
 
-void Call::succeed(wire::Response response) {
+void Call::succeed(wire::Response&& response) {
     if (retries_ > 0) context_.budget().retried_call_succeeded();
     context_.links().served_by(response.group ? response.leader : NodeId{});
     const auto* received = std::get_if<wire::ReceiveResponse>(&response.body);
@@ -405,7 +405,7 @@ void Call::succeed(wire::Response response) {
     finish(std::move(response));
 }
 
-void Call::finish(Result<wire::Response> result) {
+void Call::finish(Result<wire::Response>&& result) {
     const std::unique_ptr<Call> self = context_.end(*this);
     Done done = std::move(done_);
     // The client may be destroyed in `done`, so this object must not touch it afterwards.

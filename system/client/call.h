@@ -75,7 +75,7 @@ private:
     void expect_no_longer();
     void on_answer(Result<wire::Frame> frame);
     void on_attempt_lost(Error error);
-    void on_response(wire::Response response);
+    void on_response(wire::Response&& response);
     void on_error_response(wire::Response response);
     // True if the call may be sent again after an unknown outcome, since it cannot take effect twice.
     bool repeatable() const { return !outcome_.has_effect() || request_.token.session; }
@@ -88,8 +88,8 @@ private:
     void on_retry_due();
     const Error& reason() const;
     void deadline_passed();
-    void succeed(wire::Response response);
-    void finish(Result<wire::Response> result);
+    void succeed(wire::Response&& response);
+    void finish(Result<wire::Response>&& result);
 
     CallContext& context_;
     uint64_t id_;

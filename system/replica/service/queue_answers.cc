@@ -61,7 +61,7 @@ storage::BodyReader QueueService::reader(uint64_t id, UserId user) {
     return {user, options_.answers, std::move(gone)};
 }
 
-void QueueService::handle_peek(IncomingRequest call, const wire::PeekRequest& request) {
+void QueueService::handle_peek(IncomingRequest&& call, const wire::PeekRequest& request) {
     const uint64_t id = call.id;
     const QueueId queue = call.base.queue;
     answers_.when_leading(id, queue, call.body.size(), [this, id, queue, user = call.base.principal, request] {

@@ -61,7 +61,7 @@ std::optional<queue::QueueImageParts> precopy_for(const wire::ForwardHeader& sea
 
 }  // namespace
 
-void QueueService::handle_catalogue(IncomingRequest call, const wire::Forward& request) {
+void QueueService::handle_catalogue(IncomingRequest&& call, const wire::Forward& request) {
     using Kind = wire::ForwardHeader::Kind;
     const wire::ForwardHeader& header = request.header;
     switch (header.kind) {

@@ -39,7 +39,7 @@ uint64_t QueueService::forward(const wire::Forward& request, CatalogueVersion po
     return id;
 }
 
-void QueueService::take(IncomingRequest call, const wire::Forward& request, CatalogueVersion policy_version) {
+void QueueService::take(IncomingRequest&& call, const wire::Forward& request, CatalogueVersion policy_version) {
     if (std::optional<Error> error = check(request.header, policy_version)) {
         if (error->code == ErrorCode::not_leader) replica_->leader_sought();
         return respond_error(call.id, call.base.queue, std::move(*error));
@@ -105,7 +105,7 @@ std::optional<Error> QueueService::check_time(const Token& token) {
     return time ? check_token(token, *time) : no_time_yet();
 }
 
-void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
+void QueueService::handle(IncomingRequest&& call, wire::Operation& operation) {
     if (auto* send = std::get_if<wire::SendRequest>(&operation)) {
         return handle_send(std::move(call), *send);
     }
@@ -168,7 +168,7 @@ void QueueService::handle(IncomingRequest call, wire::Operation& operation) {
                   Error(ErrorCode::unsupported_operation, "not an operation of a storage node"));
 }
 
-void QueueService::handle_receive(IncomingRequest call, const wire::ReceiveRequest& request) {
+void QueueService::handle_receive(IncomingRequest&& call, const wire::ReceiveRequest& request) {
     queue::Receive receive{request.messages_max, request.visibility_ms, host_.env().tuning.received_bytes_max};
     // The state machine would see the receive only once a message is ready.
     if (Result<void> valid = queue::check_receive(receive); !valid && !PLANTED(receive_checked_late)) {
@@ -202,7 +202,7 @@ void QueueService::propose_receive(queue::Command command, bool reserved, Propos
     proposals_.submit(std::move(command), {}, Instant::never(), std::move(applied));
 }
 
-void QueueService::submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill) {
+void QueueService::submit_call(IncomingRequest&& call, Callback<void(queue::Reply&, wire::Response&)> fill) {
     const uint64_t id = call.id;
     const QueueId queue = call.base.queue;
     const Instant deadline = call.deadline;
@@ -236,7 +236,7 @@ std::optional<queue::SendReply> refusal(const queue::GroupState& state, ClusterC
 
 }  // namespace
 
-void QueueService::handle_send(IncomingRequest call, wire::SendRequest& send) {
+void QueueService::handle_send(IncomingRequest&& call, wire::SendRequest& send) {
     const auto fill_sent = [this](queue::Reply& reply, wire::Response& response) {
         std::vector<queue::SendResult>& results = std::get<queue::SendReply>(reply.result).results;
         options_.traffic->note_refused(response.group, response.queue, results);
@@ -325,7 +325,7 @@ void answer_merged(wire::Response& response, std::vector<ErrorCode> results, con
 
 }  // namespace
 
-void QueueService::handle_delete(IncomingRequest call, const wire::DeleteRequest& request) {
+void QueueService::handle_delete(IncomingRequest&& call, const wire::DeleteRequest& request) {
     queue::Delete command;
     command.accepts_late = call.accepts_late_deletes;
     std::vector<ErrorCode> results =
@@ -346,7 +346,7 @@ void QueueService::handle_delete(IncomingRequest call, const wire::DeleteRequest
     });
 }
 
-void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVisibilityRequest& request) {
+void QueueService::handle_visibility(IncomingRequest&& call, const wire::ChangeVisibilityRequest& request) {
     queue::ChangeVisibility command;
     command.renews_expired = request.renews_expired && std::max(host_.level(), state_.level()) >= lossless_level;
     // Errors take memory, as messages do. Where there is none, the leases are still changed.
@@ -370,7 +370,7 @@ void QueueService::handle_visibility(IncomingRequest call, const wire::ChangeVis
     });
 }
 
-void QueueService::handle_survey(IncomingRequest call) {
+void QueueService::handle_survey(IncomingRequest&& call) {
     answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue] {
         wire::Response response = answers_.at_now(queue);
         response.body = wire::RedriveResponse{.share = state_.redrive_share(queue)};
@@ -379,7 +379,7 @@ void QueueService::handle_survey(IncomingRequest call) {
 }
 
 // Answers with the queue's status, or with an explanation if that is asked for.
-void QueueService::handle_status(IncomingRequest call, const wire::ExplainRequest* explain) {
+void QueueService::handle_status(IncomingRequest&& call, const wire::ExplainRequest* explain) {
     const std::optional<MessageSeq> about = explain == nullptr ? std::nullopt : std::optional(explain->seq);
     const bool knows_consumers = !call.asker.empty();
     answers_.read(call.id, call.base.queue, call.body.size(), [this, queue = call.base.queue, about, knows_consumers] {

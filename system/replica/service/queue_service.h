@@ -102,22 +102,22 @@ private:
     // --- queue_requests.cc ----------------------------------------------------------------------
     std::optional<Error> check(const wire::ForwardHeader& header, CatalogueVersion policy_version) const;
     std::optional<Error> check_time(const Token& token);
-    void take(IncomingRequest call, const wire::Forward& request, CatalogueVersion policy_version);
-    void handle(IncomingRequest call, wire::Operation& operation);
-    void handle_receive(IncomingRequest call, const wire::ReceiveRequest& request);
-    void handle_send(IncomingRequest call, wire::SendRequest& send);
-    void handle_delete(IncomingRequest call, const wire::DeleteRequest& request);
-    void handle_visibility(IncomingRequest call, const wire::ChangeVisibilityRequest& request);
-    void handle_survey(IncomingRequest call);
-    void handle_status(IncomingRequest call, const wire::ExplainRequest* explain);
+    void take(IncomingRequest&& call, const wire::Forward& request, CatalogueVersion policy_version);
+    void handle(IncomingRequest&& call, wire::Operation& operation);
+    void handle_receive(IncomingRequest&& call, const wire::ReceiveRequest& request);
+    void handle_send(IncomingRequest&& call, wire::SendRequest& send);
+    void handle_delete(IncomingRequest&& call, const wire::DeleteRequest& request);
+    void handle_visibility(IncomingRequest&& call, const wire::ChangeVisibilityRequest& request);
+    void handle_survey(IncomingRequest&& call);
+    void handle_status(IncomingRequest&& call, const wire::ExplainRequest* explain);
     // Proposes the call's command. `fill` then makes the answer from its reply.
-    void submit_call(IncomingRequest call, Callback<void(queue::Reply&, wire::Response&)> fill);
+    void submit_call(IncomingRequest&& call, Callback<void(queue::Reply&, wire::Response&)> fill);
 
     // --- queue_records.cc -----------------------------------------------------------------------
-    void handle_catalogue(IncomingRequest call, const wire::Forward& request);
+    void handle_catalogue(IncomingRequest&& call, const wire::Forward& request);
 
     // --- queue_answers.cc -----------------------------------------------------------------------
-    void handle_peek(IncomingRequest call, const wire::PeekRequest& request);
+    void handle_peek(IncomingRequest&& call, const wire::PeekRequest& request);
     void peek(uint64_t id, QueueId queue, UserId user, const wire::PeekRequest& request);
     storage::BodyReader reader(uint64_t id, UserId user);
     void receive_anew(PollPtr poll);
