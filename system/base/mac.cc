@@ -4,39 +4,32 @@
 #include <array>
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 namespace quern {
 
 namespace {
 
-// Looks SHA-256 up once: libcrypto's one-call HMAC looks its algorithms up by name in every call.
-const EVP_MD* sha256() {
-    static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-    QUERN_ASSERT(algorithm != nullptr);
-    return algorithm;
-}
-
+// OpenSSL 3 deprecates these functions, but its EVP interface allocates and wipes two contexts for each digest. That
+// takes longer than hashing the short inputs of a signature.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 Digest sha256_of(ByteSpan first, ByteSpan second) {
     Digest digest{};
-    unsigned int size = 0;
-    EVP_MD_CTX* context = EVP_MD_CTX_new();
-    const bool good = context != nullptr && EVP_DigestInit_ex2(context, sha256(), nullptr) == 1 &&
-                      EVP_DigestUpdate(context, first.data(), first.size()) == 1 &&
-                      EVP_DigestUpdate(context, second.data(), second.size()) == 1 &&
-                      EVP_DigestFinal_ex(context, digest.data(), &size) == 1;
-    EVP_MD_CTX_free(context);
-    QUERN_ASSERT(good && size == digest.size());
+    SHA256_CTX context;
+    const bool good = SHA256_Init(&context) == 1 && SHA256_Update(&context, first.data(), first.size()) == 1 &&
+                      SHA256_Update(&context, second.data(), second.size()) == 1 &&
+                      SHA256_Final(digest.data(), &context) == 1;
+    QUERN_ASSERT(good);
     return digest;
 }
+#pragma GCC diagnostic pop
 
 }  // namespace
 
 Digest sha256_digest(ByteSpan message) { return sha256_of(message, {}); }
 
-// RFC 2104. EVP_MAC (OpenSSL 3.0, inputs of 12 and 135 bytes) takes 2.1 to 3 times as long with a context per call, and
-// 1.1 to 1.3 times with one context that is rekeyed. It wins (0.6 to 0.7 times) only with a context kept for each key,
-// which would save 0.2 microseconds per SQS request.
+// RFC 2104. EVP_MAC (OpenSSL 3.0) takes several times as long for short inputs, for the same reason.
 Digest hmac_sha256(ByteSpan key, ByteSpan message) {
     constexpr size_t hash_block_bytes = 64;
     std::array<uint8_t, hash_block_bytes> inner{};

@@ -17,6 +17,14 @@ constexpr size_t mac_at = 24;
 constexpr size_t text_chars = (receipt_bytes * 8 + 5) / 6;
 constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
+// The place of each character in the alphabet; -1 for others.
+constexpr auto alphabet_places = [] {
+    std::array<int8_t, 256> places{};
+    places.fill(-1);
+    for (size_t i = 0; i < alphabet.size(); ++i) places[static_cast<uint8_t>(alphabet[i])] = static_cast<int8_t>(i);
+    return places;
+}();
+
 using Bytes = std::array<uint8_t, receipt_bytes>;
 
 void put(Bytes& out, size_t at, uint64_t value, size_t bytes) {
@@ -93,15 +101,15 @@ Result<Receipt> open_receipt(const ClusterKeys& keys, ByteSpan bytes) {
 
 std::string receipt_to_text(ByteSpan bytes) {
     QUERN_ASSERT(bytes.size() == receipt_bytes);
-    std::string text;
-    text.reserve(text_chars);
+    std::string text(text_chars, '\0');
+    char* next = text.data();
     uint32_t pending = 0;
     unsigned bits = 0;
     for (const uint8_t byte : bytes) {
         pending = pending << 8 | byte;
-        for (bits += 8; bits >= 6; bits -= 6) text.push_back(alphabet[pending >> (bits - 6) & 63]);
+        for (bits += 8; bits >= 6; bits -= 6) *next++ = alphabet[pending >> (bits - 6) & 63];
     }
-    text.push_back(alphabet[pending << (6 - bits) & 63]);
+    *next = alphabet[pending << (6 - bits) & 63];
     return text;
 }
 
@@ -112,8 +120,8 @@ Result<Bytes> receipt_from_text(std::string_view text) {
     unsigned bits = 0;
     size_t at = 0;
     for (const char c : text) {
-        const size_t value = alphabet.find(c);
-        if (value == std::string_view::npos) return fail(ErrorCode::receipt_invalid);
+        const int8_t value = alphabet_places[static_cast<uint8_t>(c)];
+        if (value < 0) return fail(ErrorCode::receipt_invalid);
         pending = pending << 6 | static_cast<uint32_t>(value);
         bits += 6;
         if (bits < 8) continue;

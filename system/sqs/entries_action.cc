@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <set>
+#include <algorithm>
 
 namespace quern::sqs {
 
@@ -22,12 +22,14 @@ std::optional<Fault> EntriesAction::check_batch(const std::vector<Input>& entrie
                      fmt::format("Maximum number of entries per request are {}. You have sent {}.", batch_entries_max,
                                  entries.size())};
     }
-    std::set<std::string_view> ids;
+    std::vector<std::string_view> ids;
+    ids.reserve(entries.size());
     for (const Input& entry : entries) {
         const std::string_view id = entry.text("Id").value_or("");
         if (!is_name(id, batch_entry_id_bytes_max, "-_")) return invalid_entry_id(id);
-        if (!ids.insert(id).second)
+        if (std::ranges::find(ids, id) != ids.end())
             return Fault{FaultKind::batch_entry_ids_not_distinct, fmt::format("Id {} repeated.", id)};
+        ids.push_back(id);
     }
     return {};
 }

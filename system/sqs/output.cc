@@ -68,8 +68,8 @@ void Output::json_name(std::string_view name) {
     }
     if (text_.back() != '{' && text_.back() != '[') text_ += ',';
     if (name.empty()) return;
-    escaped(name);
-    text_ += ':';
+    text_ += '"';
+    text_.append(name).append("\":", 2);
 }
 
 void Output::text(std::string_view name, std::string_view value) {
@@ -107,7 +107,13 @@ void Output::open_item(std::string_view key) {
         text(names.key, key);
         return json_name(names.value);
     }
-    if (json_) return json_name(key);
+    if (json_) {
+        json_name({});
+        if (key.empty()) return;
+        escaped(key);
+        text_ += ':';
+        return;
+    }
     text_.append("<").append(names.item).append(">");
     if (key.empty()) return;
     text(names.key, key);

@@ -19,7 +19,7 @@ public:
     // From now on, JSON for the Query protocol calls each list as XML calls its items. LocalStack does that.
     void name_lists_as_xml() { item_names_ = pairs_; }
 
-    // Members of the result, or of an item that was begun.
+    // Members of the result, or of an item that was begun. Their names need no escapes.
     void text(std::string_view name, std::string_view value);
     void flag(std::string_view name, bool value);
     void number(std::string_view name, uint64_t value);

@@ -33,6 +33,7 @@ protected:
         const std::string_view handle = entry.required("ReceiptHandle");
         const Result<wire::ReceiptBytes> receipt = queue::receipt_from_text(handle);
         if (!receipt) entry.complain(receipt_fault(handle, ErrorCode::receipt_invalid));
+        if (is_batch()) receipts_.reserve(batch_entries_max);
         if (entry.ok()) receipts_.push_back(*receipt);
     }
 

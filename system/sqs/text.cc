@@ -1,6 +1,8 @@
 #include "system/sqs/text.h"
 
+#include <array>
 #include <charconv>
+#include <cstring>
 
 #include "system/base/telemetry/log.h"
 
@@ -8,7 +10,16 @@ namespace quern::sqs {
 
 namespace {
 
-constexpr std::string_view hex_digits = "0123456789abcdef";
+constexpr auto hex_pairs = [] {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::array<std::array<char, 2>, 256> pairs{};
+    for (size_t byte = 0; byte < pairs.size(); ++byte) pairs[byte] = {digits[byte / 16], digits[byte % 16]};
+    return pairs;
+}();
+
+void write_hex(ByteSpan bytes, char* text) {
+    for (const uint8_t byte : bytes) std::memcpy(std::exchange(text, text + 2), &hex_pairs[byte], 2);
+}
 
 }  // namespace
 
@@ -22,21 +33,19 @@ std::string readable_text(const std::string& bytes) { return is_text(bytes) ? by
 
 std::string hex(ByteSpan bytes) {
     std::string text(bytes.size() * 2, '0');
-    for (size_t i = 0; i < bytes.size(); ++i) {
-        text[2 * i] = hex_digits[bytes[i] >> 4];
-        text[2 * i + 1] = hex_digits[bytes[i] & 15];
-    }
+    write_hex(bytes, text.data());
     return text;
 }
 
 std::string uuid_text(uint64_t high, uint64_t low) {
-    std::string text = "........-....-....-....-............";
-    unsigned written = 0;
-    for (char& c : text) {
-        if (c == '-') continue;
-        c = hex_digits[(written < 16 ? high : low) << (written % 16 * 4) >> 60];
-        ++written;
-    }
+    const std::array<uint64_t, 2> words{__builtin_bswap64(high), __builtin_bswap64(low)};
+    const ByteSpan bytes(reinterpret_cast<const uint8_t*>(words.data()), sizeof(words));
+    std::string text(36, '-');
+    write_hex(bytes.subspan(0, 4), &text[0]);
+    write_hex(bytes.subspan(4, 2), &text[9]);
+    write_hex(bytes.subspan(6, 2), &text[14]);
+    write_hex(bytes.subspan(8, 2), &text[19]);
+    write_hex(bytes.subspan(10), &text[24]);
     return text;
 }
 
