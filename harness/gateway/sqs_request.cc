@@ -38,7 +38,8 @@ constexpr std::array<std::string_view, 7> passed_header_names{
 
 std::optional<std::string> parameter_text(const sqs::Parameter& parent, std::string_view name) {
     const auto found = parent.members.find(name);
-    return found == parent.members.end() ? std::nullopt : found->second.text;
+    if (found == parent.members.end() || !found->second.text) return std::nullopt;
+    return std::string(found->second.text->text());
 }
 
 // Returns what follows `prefix`, up to one of the characters in `ends`.
@@ -65,7 +66,7 @@ sqs::Checked<sqs::Parameter> read_form(const http::Request& request) {
 void add_json_members(const sqs::Parameter& parameter, aws::Node& node) {
     for (const auto& [name, member] : parameter.members) {
         if (member.text) {
-            node.add_text(name, *member.text);
+            node.add_text(name, std::string(member.text->text()));
         } else {
             add_json_members(member, node.add(aws::Node::Type::object, name));
         }
@@ -75,7 +76,8 @@ void add_json_members(const sqs::Parameter& parameter, aws::Node& node) {
 void append_form_fields(const sqs::Parameter& parameter, const std::string& prefix, std::string& form) {
     for (const auto& [name, member] : parameter.members) {
         const std::string path = prefix + percent_encoded(name);
-        if (member.text) form += fmt::format("{}{}={}", form.empty() ? "" : "&", path, percent_encoded(*member.text));
+        if (member.text)
+            form += fmt::format("{}{}={}", form.empty() ? "" : "&", path, percent_encoded(member.text->text()));
         append_form_fields(member, path + '.', form);
     }
 }
@@ -197,13 +199,13 @@ void SqsRequest::read_entries() {
 }
 
 void SqsRequest::set(const std::string& parameter, int64_t value) {
-    parameters_.members[parameter].text = std::to_string(value);
+    parameters_.members[parameter].text = Buffer::adopt_text(std::to_string(value));
 }
 
 void SqsRequest::spoil(size_t entry) {
     const std::string& name = entries.at(entry).member;
     const bool sends = event && consumer::is_sending(*event);
-    find_entries()->members[name].members[sends ? body_parameter(*this) : "ReceiptHandle"].text = "";
+    find_entries()->members[name].members[sends ? body_parameter(*this) : "ReceiptHandle"].text = Buffer();
 }
 
 sqs::FaultInfo SqsRequest::fault_info(sqs::FaultKind kind) const {

@@ -37,6 +37,14 @@ Buffer Buffer::copy_of(ByteSpan bytes) {
     return std::move(copy).freeze();
 }
 
+Buffer Buffer::adopt_text(std::string text) {
+    struct Holder : detail::Block {
+        std::string text;
+    };
+    auto* holder = new Holder{{1, [](detail::Block* b) { delete static_cast<Holder*>(b); }}, std::move(text)};
+    return Buffer(holder, as_bytes(holder->text).data(), holder->text.size());
+}
+
 MutableBuffer::MutableBuffer(size_t size) : block_(allocate_block(size)), data_(block_bytes(block_)), size_(size) {}
 
 MutableBuffer::~MutableBuffer() {

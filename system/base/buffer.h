@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <cstring>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -59,6 +60,9 @@ public:
         holder->destroy = [](detail::Block* b) { delete static_cast<Holder*>(b); };
         return Buffer(holder, bytes.data(), bytes.size());
     }
+
+    // Takes over the string, so a zero follows the bytes.
+    static Buffer adopt_text(std::string text);
 
     // Bytes that are zero, for padding: they lie in no block of their own.
     static constexpr size_t zeros_max = 4096;

@@ -319,7 +319,7 @@ void Visit::begin_exchange() {
         return respond(work_->envelope.failure(sqs::fault_of(
             Error(ErrorCode::overloaded, "this user's requests and responses use too much of the balancer's memory"))));
     }
-    const http::Request request = std::move(work_->request);
+    http::Request request = std::move(work_->request);
     const balancer::KeyOwner& owner = signer_->owner;
     sqs::Caller caller{owner.user,
                        owner.name,
@@ -343,7 +343,7 @@ void Visit::begin_exchange() {
     if (work_->invocation.session && caller.level >= evidence_level && !PLANTED(invocation_id_trusted))
         work_->attempt = SdkAttempt::of(context_.nonce + ++context_.attempts, !work_->invocation.repeats);
     caller.retries = work_->invocation.repeats;
-    take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(request));
+    take(work_->exchange.emplace(std::move(caller), work_->envelope).begin(std::move(request)));
 }
 
 void Visit::take(sqs::Exchange::Step step) {

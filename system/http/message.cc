@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <memory>
 
 #include "system/http/date.h"
 
@@ -63,9 +62,7 @@ BufferChain render(Response response, bool keep_alive, ClusterTime now, bool hea
     add({"\r\n", copied ? std::string_view(response.body) : ""});
     BufferChain bytes(Buffer::copy_of(std::string_view(text.data(), text.size())));
     if (copied) return bytes;
-    auto body = std::make_unique<std::string>(std::move(response.body));
-    const ByteSpan span = as_bytes(*body);
-    bytes.append(Buffer::adopt(std::move(body), span));
+    bytes.append(Buffer::adopt_text(std::move(response.body)));
     return bytes;
 }
 

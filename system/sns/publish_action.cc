@@ -98,7 +98,7 @@ private:
         return ask(queue_, std::move(publish));
     }
 
-    Buffer contents() const override { return contents_; }
+    BufferChain contents() const override { return contents_; }
 
     Fault refusal_of_all(const Error& error) const override {
         if (error.code != ErrorCode::invalid_argument || !metadata::is_fifo_name(queue_) ||

@@ -50,13 +50,13 @@ std::optional<Fault> read_dead_letter_queue(std::string_view text, const sqs::Ca
     const auto wrong = [](std::string_view why) { return invalid(fmt::format("RedrivePolicy: {}", why)); };
     change.mask |= ChangeSubscription::dead_letter_queue_bit;
     if (text.empty()) return wrong("missing required value");
-    const Checked<sqs::Parameter> tree = sqs::parse_json(text);
+    const Checked<sqs::Parameter> tree = sqs::parse_json(std::string(text));
     if (!tree) return wrong("failed to parse JSON.");
     if (tree->members.empty()) return std::nullopt;
     const auto target = tree->members.find("deadLetterTargetArn");
     if (target == tree->members.end() || tree->members.size() > 1)
         return wrong("only deadLetterTargetArn is supported");
-    const std::string target_text = target->second.text.value_or("");
+    const std::string target_text(target->second.text.value_or(Buffer()).text());
     const Checked<Arn> arn = parse_arn("RedrivePolicy", target_text);
     if (!arn) return wrong("deadLetterTargetArn is an invalid arn");
     if (!queue_of(*arn, caller)) return wrong("deadLetterTargetArn must be a SQS queue");

@@ -47,7 +47,7 @@ std::optional<Fault> check_setting(std::string_view name, std::string_view text,
         return unless(characters <= 100, "DisplayName");
     }
     if (name == "DeliveryPolicy")
-        return unless(sqs::parse_json(text).has_value(), "DeliveryPolicy: failed to parse JSON.");
+        return unless(sqs::parse_json(std::string(text)).has_value(), "DeliveryPolicy: failed to parse JSON.");
     if (name == "SignatureVersion") {
         return unless(text.empty() || text == "1" || text == "2",
                       fmt::format("SignatureVersion: Invalid value '[{}]'. Must be 1 or 2.", printable(text)));
@@ -76,7 +76,8 @@ std::optional<Fault> read_topic_policy(std::string_view text, const sqs::Caller&
     change.mask |= metadata::policy_bit;
     const std::optional<Fault> fault = sqs::read_policy(text, caller, topic, change.policies);
     if (!fault) return std::nullopt;
-    if (fault->kind != FaultKind::over_limit && !sqs::parse_json(text)) return invalid("Policy Error: null");
+    if (fault->kind != FaultKind::over_limit && !sqs::parse_json(std::string(text)))
+        return invalid("Policy Error: null");
     std::string_view reason = fault->message;
     const std::string preface = sqs::invalid_attribute("Policy").message + " Reason: ";
     if (reason.starts_with(preface)) reason.remove_prefix(preface.size());

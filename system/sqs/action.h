@@ -66,7 +66,7 @@ public:
     virtual Step answered(const wire::Response&) { return Done{}; }
     virtual Step refused(const Error& error) { return fault_of(error); }
     // Returns the bytes that the entries of the last request point into, if that is a send.
-    virtual Buffer contents() const { return {}; }
+    virtual BufferChain contents() const { return {}; }
 
 protected:
     static wire::Request ask(std::string_view queue, wire::Operation operation);

@@ -19,8 +19,8 @@ constexpr std::string_view listing_path = "/_aws/sqs/messages";
 
 }  // namespace
 
-Checked<Parameter> Exchange::read_parameters(const http::Request& request) const {
-    if (envelope_.protocol == Protocol::json) return parse_json(request.body);
+Checked<Parameter> Exchange::read_parameters(http::Request& request) const {
+    if (envelope_.protocol == Protocol::json) return parse_json(std::move(request.body));
     std::optional<Fields> fields = parse_fields(request.query);
     std::optional<Fields> more = parse_fields(request.body);
     if (!fields || !more) {
@@ -89,7 +89,7 @@ Checked<void> Exchange::choose_queue(const http::Request& request, const Input& 
     return {};
 }
 
-Exchange::Step Exchange::begin(const http::Request& request) {
+Exchange::Step Exchange::begin(http::Request request) {
     const Checked<Parameter> parameters = read_parameters(request);
     if (!parameters) return envelope_.failure(parameters.error());
     std::optional<Fault> fault;
@@ -129,6 +129,7 @@ namespace {
 // SDKs say "attempt=1; max=3". Those for PHP and Android, and older ones, begin with the number of retries: "0/0".
 bool is_first_attempt(const http::Request& request) {
     if (const std::optional<std::string_view> attempt = request.header("amz-sdk-request")) {
+        if (*attempt == "attempt=1" || attempt->starts_with("attempt=1;")) return true;
         std::string fields = to_lower_ascii(*attempt) + ';';
         std::erase_if(fields, [](char c) { return c == ' ' || c == '\t'; });
         std::ranges::replace(fields, ',', ';');

@@ -20,15 +20,14 @@ public:
     Exchange(const Exchange&) = delete;
     Exchange& operator=(const Exchange&) = delete;
 
-    // The request is not needed after this call.
-    Step begin(const http::Request& request);
+    Step begin(http::Request request);
     // Takes what has become of the last step's request.
     Step resume(const Result<wire::Response>& answer);
     // Returns the contents of the last step's request, one after another; empty unless that is a send.
-    Buffer contents() const { return action_->contents(); }
+    BufferChain contents() const { return action_->contents(); }
 
 private:
-    Checked<Parameter> read_parameters(const http::Request& request) const;
+    Checked<Parameter> read_parameters(http::Request& request) const;  // may take its body
     Checked<void> choose_action(const http::Request& request, const Input& input);
     Checked<void> choose_other_action(const Input& input);
     Checked<void> choose_listing(const http::Request& request, const Input& input);

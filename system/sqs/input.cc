@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "system/base/telemetry/log.h"
 
 namespace quern::sqs {
@@ -28,7 +30,7 @@ const Parameter* Input::find(std::string_view name) const {
 }
 
 std::string_view Input::own_text(std::string_view name) const {
-    if (parameter_->text) return *parameter_->text;
+    if (parameter_->text) return parameter_->text->text();
     complain(wrong_shape(name, "a text or a number"));
     return {};
 }
@@ -42,6 +44,10 @@ std::string_view Input::required(std::string_view name) const {
     const std::string_view value = text(name).value_or("");
     if (value.empty()) complain(missing(name));
     return value;
+}
+
+Buffer Input::required_bytes(std::string_view name) const {
+    return required(name).empty() ? Buffer() : *find(name)->text;
 }
 
 std::optional<int64_t> Input::number(std::string_view name, const Range& range) const {
@@ -59,19 +65,27 @@ std::vector<Input> Input::list(const Collection& names) const {
     if (found != nullptr && query && names.wrapped) found = at(*found).find(names.item);
     if (found == nullptr) return {};
     // In a form one item may come without a number, and an empty list as an empty text.
-    std::map<int64_t, const Parameter*> numbered;
-    if (query && found->text && !found->text->empty()) numbered[0] = found;
+    std::vector<std::pair<int64_t, const Parameter*>> numbered;
+    numbered.reserve(found->members.size() + 1);
+    bool is_item = query && found->text && !found->text->empty();
     bool is_list = query || !found->text;
     for (const auto& [name, item] : found->members) {
         const int64_t number = parse_integer(name).value_or(0);
         if (number == 0 && query) {
-            numbered[0] = found;
-        } else if (number <= 0 || !numbered.emplace(number, &item).second) {
+            is_item = true;
+        } else if (number > 0) {
+            numbered.emplace_back(number, &item);
+        } else {
             is_list = false;
         }
     }
+    if (is_item) numbered.emplace_back(0, found);
+    constexpr auto number_of = &decltype(numbered)::value_type::first;
+    std::ranges::stable_sort(numbered, {}, number_of);
+    if (std::ranges::adjacent_find(numbered, {}, number_of) != numbered.end()) is_list = false;
     if (!is_list) complain(wrong_shape(query && !names.wrapped ? names.item : names.json, "a list"));
     std::vector<Input> items;
+    items.reserve(numbered.size());
     for (const auto& [number, item] : numbered) items.push_back(at(*item));
     return items;
 }
@@ -91,7 +105,7 @@ std::map<std::string_view, Input> Input::map(const Collection& names) const {
         for (const auto& [key, value] : found->members) pairs.emplace(key, at(value));
         return pairs;
     }
-    static const Parameter no_value{"", {}};
+    static const Parameter no_value{Buffer(), {}};
     for (const Input& pair : list(names)) {
         const std::string_view key = pair.text(names.key).value_or("");
         const Parameter* value = pair.find(names.value);

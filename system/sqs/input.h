@@ -24,6 +24,8 @@ public:
     std::optional<std::string_view> text(std::string_view name) const;
     // An empty text counts as missing.
     std::string_view required(std::string_view name) const;
+    // Does the same, and shares the bytes, so they may outlive the tree.
+    Buffer required_bytes(std::string_view name) const;
     struct Range {
         int64_t least;
         int64_t most;

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <rapidjson/error/en.h>
-#include <rapidjson/memorystream.h>
 
 #include <cstring>
 
@@ -12,21 +11,32 @@
 
 namespace quern::sqs {
 
-// UTF-8 whose strings the reader copies in runs of bytes.
+// UTF-8 whose strings the reader takes in runs of bytes.
 struct InRuns : rapidjson::UTF8<> {};
+
+// Text whose strings are decoded in place. It comes from Buffer::adopt_text(), and nobody else has it yet.
+struct InPlace : rapidjson::InsituStringStream {
+    explicit InPlace(const Buffer& text)
+        : GenericInsituStringStream(const_cast<char*>(text.text().data())), end(src_ + text.size()) {}
+    char* end;
+};
 
 }  // namespace quern::sqs
 
-// The reader calls this for each byte of a string that is no quote, backslash or control character. It takes all such
-// bytes behind that one with it.
+// The reader finds the start of a number in the original of the stream that it has copied.
 template <>
-struct rapidjson::Transcoder<quern::sqs::InRuns, rapidjson::UTF8<>> : Transcoder<UTF8<>, UTF8<>> {
-    template <typename Output>
-    static bool Transcode(MemoryStream& in, Output& out) {
+struct rapidjson::StreamTraits<quern::sqs::InPlace> : StreamTraits<InsituStringStream> {};
+
+// The reader calls this for each byte of a string that is no quote, backslash or control character. It takes all such
+// bytes behind that one with it. They move only if an escape has come before them.
+template <>
+struct rapidjson::Transcoder<quern::sqs::InRuns, quern::sqs::InRuns> : Transcoder<UTF8<>, UTF8<>> {
+    static bool Transcode(quern::sqs::InPlace& in, quern::sqs::InPlace& out) {
         const auto is_special = [](auto c) { return (c < 0x20) | (c == '"') | (c == '\\'); };
-        const char* end = in.src_ + quern::run_length({in.src_, in.end_}, is_special);
-        const auto size = static_cast<SizeType>(end - in.src_);
-        std::memcpy(out.Push(size), std::exchange(in.src_, end), size);
+        const size_t size = quern::run_length({in.src_, in.end}, is_special);
+        if (out.dst_ != in.src_) std::memmove(out.dst_, in.src_, size);
+        in.src_ += size;
+        out.dst_ += size;
         return true;
     }
 };
@@ -44,11 +54,15 @@ std::string given_twice(std::string_view name) {
 // Builds the tree from the events of the JSON reader, which dictates these names.
 class TreeBuilder : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, TreeBuilder> {
 public:
+    explicit TreeBuilder(Buffer source) : source_(std::move(source)) {}
+
     bool Null() { return !open_.empty() && counted(); }
-    bool Bool(bool value) { return add_text(value ? "true" : "false"); }
-    bool String(const char* text, rapidjson::SizeType size, bool) { return add_text({text, size}); }
+    bool Bool(bool value) { return add_text(Buffer::copy_of(value ? "true" : "false")); }
+    bool String(const char* text, rapidjson::SizeType size, bool) {
+        return add_text(source_.slice(text - source_.text().data(), size));
+    }
     bool Key(const char* text, rapidjson::SizeType size, bool) {
-        key_.assign(text, size);
+        key_ = {text, size};
         return true;
     }
     bool StartObject() { return open(open_.empty() ? &root : add(), false); }
@@ -57,7 +71,7 @@ public:
     bool EndArray(rapidjson::SizeType) { return close(); }
 
     Parameter root;
-    std::string complaint = "The body must be a JSON object.";
+    std::string complaint;  // empty: the value is no object
 
 private:
     struct Open {
@@ -74,13 +88,14 @@ private:
     Parameter* add() {
         if (open_.empty() || !counted()) return nullptr;
         auto& members = open_.back().parameter->members;
-        const auto [place, added] = members.try_emplace(open_.back().list ? std::to_string(members.size() + 1) : key_);
+        const auto [place, added] =
+            members.try_emplace(open_.back().list ? std::to_string(members.size() + 1) : std::string(key_));
         if (!added) complaint = given_twice(key_);
         return added ? &place->second : nullptr;
     }
-    bool add_text(std::string_view text) {
+    bool add_text(Buffer text) {
         Parameter* parameter = add();
-        if (parameter != nullptr) parameter->text = text;
+        if (parameter != nullptr) parameter->text = std::move(text);
         return parameter != nullptr;
     }
     bool open(Parameter* parameter, bool list) {
@@ -92,24 +107,29 @@ private:
         return true;
     }
 
+    const Buffer source_;
     std::vector<Open> open_;
-    std::string key_;
+    std::string_view key_;
     size_t values_ = 0;
 };
 
 }  // namespace
 
-Checked<Parameter> parse_json(std::string_view body) {
+Checked<Parameter> parse_json(std::string body) {
     if (body.empty()) return Parameter{};
-    TreeBuilder builder;
-    rapidjson::MemoryStream stream(body.data(), body.size());
-    constexpr unsigned flags = rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
-    constexpr size_t stack_bytes = 4096;  // at first
+    const Buffer source = Buffer::adopt_text(std::move(body));
+    InPlace stream(source);
+    TreeBuilder builder(source);
+    constexpr unsigned flags =
+        rapidjson::kParseInsituFlag | rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
     rapidjson::CrtAllocator allocator;
-    rapidjson::GenericReader<InRuns, rapidjson::UTF8<>> reader(&allocator, stack_bytes);
+    rapidjson::GenericReader<InRuns, rapidjson::UTF8<>> reader(&allocator);
     const rapidjson::ParseResult parsed = reader.Parse<flags>(stream, builder);
-    if (parsed.Code() == rapidjson::kParseErrorTermination) return refuse(FaultKind::serialization, builder.complaint);
-    if (parsed && stream.Tell() == body.size()) return std::move(builder.root);
+    if (parsed.Code() == rapidjson::kParseErrorTermination) {
+        return refuse(FaultKind::serialization,
+                      builder.complaint.empty() ? "The body must be a JSON object." : builder.complaint);
+    }
+    if (parsed && stream.Tell() == source.size()) return std::move(builder.root);
     return refuse(FaultKind::serialization,
                   fmt::format("The body is not JSON, at byte {}. {}", stream.Tell(),
                               parsed ? "This is a zero." : rapidjson::GetParseError_En(parsed.Code())));
@@ -131,7 +151,7 @@ Checked<Parameter> arrange_fields(Fields fields) {
             at = dot + 1;
         }
         if (parameter->text) return refuse(FaultKind::malformed_query_string, given_twice(name));
-        parameter->text = std::move(value);
+        parameter->text = Buffer::adopt_text(std::move(value));
     }
     return root;
 }

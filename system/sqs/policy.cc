@@ -25,7 +25,7 @@ tl::expected<Json, std::string> document_of(std::string_view text) {
         return tl::unexpected(
             fmt::format("the policy has {} bytes, and may have {}", text.size(), limits::policy_bytes_max));
     }
-    if (const Checked<Parameter> parsed = parse_json(text); !parsed) {
+    if (const Checked<Parameter> parsed = parse_json(std::string(text)); !parsed) {
         return tl::unexpected("the policy cannot be read: " + parsed.error().message);
     }
     Json document = is_text(text) ? Json::parse(text, nullptr, false) : Json();

@@ -16,7 +16,7 @@ std::optional<Fault> read_redrive_policy(std::string_view text, const Caller& ca
                                          metadata::QueuePolicies& policies) {
     if (text.empty()) return std::nullopt;
     const auto wrong = [text](std::string_view why) { return invalid_value("RedrivePolicy", text, why); };
-    const Checked<Parameter> tree = parse_json(text);
+    const Checked<Parameter> tree = parse_json(std::string(text));
     if (!tree) return wrong("Redrive policy is not a valid JSON map.");
     std::optional<Fault> fault;
     const Input input(Protocol::json, *tree, fault);
@@ -48,7 +48,7 @@ std::optional<Fault> read_redrive_allow_policy(std::string_view text, const Call
         return invalid_value("RedriveAllowPolicy", text,
                              fmt::format("Amazon SQS can't create the redrive allow policy. {}", why));
     };
-    const Checked<Parameter> tree = parse_json(text);
+    const Checked<Parameter> tree = parse_json(std::string(text));
     const Fault unreadable{FaultKind::invalid_attribute_value,
                            "Invalid value for the parameter RedriveAllowPolicy. Reason: Amazon SQS can't create the "
                            "redrive allow policy, as it\u2019s in an unsupported format."};

@@ -28,7 +28,7 @@ public:
 
 private:
     struct Message {
-        std::string_view body;    // in the input, so only until request() returns
+        Buffer body;
         std::string behind_body;  // attributes and label
         uint32_t label_bytes = 0;
         size_t counted_bytes = 0;  // for the size of a batch
@@ -39,14 +39,15 @@ private:
     };
 
     void take(const Input& entry) override {
-        const std::string_view body = entry.required("MessageBody");
-        if (!is_text(body)) entry.complain(invalid_characters());
+        const Buffer body = entry.required_bytes("MessageBody");
+        if (!is_text(body.text())) entry.complain(invalid_characters());
         const auto delay = entry.number("DelaySeconds", {0, 900, "DelaySeconds must be >= 0 and <= 900."});
         const MessageAttributes attributes = read_message_attributes(entry);
         const queue::Label label = read_label(entry);
         if (is_fifo() && delay.value_or(0) != 0)
             entry.complain(not_for_this_kind("DelaySeconds", std::to_string(*delay)));
         if (!entry.ok()) return;
+        if (is_batch()) messages_.reserve(batch_entries_max);
         Message& message = messages_.emplace_back();
         message.body = body;
         wire::encode(attributes, message.behind_body);
@@ -87,6 +88,7 @@ private:
     // Tracers add their header to every request, so it is dropped if the message would then exceed 1 MiB. It does
     // not count toward a queue's lower limit (queue/messages/trace_header.h).
     void add_trace(Message& message) {
+        if (caller_.trace.empty()) return;
         std::string bytes;
         wire::encode({{}, trace_attributes(caller_.trace)}, bytes);
         if (message.counted_bytes + bytes.size() <= batch_bytes_max) message.behind_body += bytes;
@@ -108,30 +110,30 @@ private:
                                  batch_bytes_max, bytes)};
     }
 
-    // Copies the messages into one buffer, which the client sends as it is, and computes the digests of their bodies.
+    // Makes the entries, and computes the digests of their bodies. A body is copied only if something must follow it.
     wire::SendRequest gather() {
         std::array<std::string_view, batch_entries_max> bodies;
-        size_t size = 0;
-        for (const Message& message : messages_) size += message.body.size() + message.behind_body.size();
-        MutableBuffer contents(size);
-        char* next = reinterpret_cast<char*>(contents.data());
         wire::SendRequest send;
         send.may_expire_unseen = true;
         send.entries.reserve(messages_.size());
-        for (const Message& message : messages_) {
-            bodies[send.entries.size()] = message.body;
-            const char* begin = next;
-            next += message.body.copy(next, message.body.size());
-            next += message.behind_body.copy(next, message.behind_body.size());
-            send.entries.push_back({as_bytes({begin, next}), static_cast<uint32_t>(message.body.size()),
-                                    message.delay_ms, message.label_bytes});
+        for (Message& message : messages_) {
+            const size_t body_bytes = message.body.size();
+            Buffer content = std::move(message.body);
+            if (!message.behind_body.empty()) {
+                BufferChain parts(std::move(content));
+                parts.append(Buffer::adopt_text(std::move(message.behind_body)));
+                content = parts.flatten();
+            }
+            bodies[send.entries.size()] = content.text().substr(0, body_bytes);
+            send.entries.push_back(
+                {content.span(), static_cast<uint32_t>(body_bytes), message.delay_ms, message.label_bytes});
+            contents_.append(std::move(content));
         }
-        contents_ = std::move(contents).freeze();
         body_md5s_ = md5_hex_of_each(std::span(bodies).first(messages_.size()));
         return send;
     }
 
-    Buffer contents() const override { return contents_; }
+    BufferChain contents() const override { return contents_; }
 
     Fault refusal(const queue::SendResult& result) const {
         Fault fault = fault_of(Error(result.error, "the queue has refused the message", result.limit, result.actual));
@@ -167,7 +169,7 @@ private:
     }
 
     std::vector<Message> messages_;
-    Buffer contents_;
+    BufferChain contents_;
     std::vector<std::string> body_md5s_;
     bool lacks_group_ = false;
 };

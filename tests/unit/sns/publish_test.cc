@@ -27,7 +27,7 @@ TEST(SnsPublish, a_message_has_its_subject_attributes_trace_and_label) {
     EXPECT_TRUE(asking.request().is_topic);
     EXPECT_EQ(published_body(asking), "hi");
     const queue::SendEntry entry = asking.operation<wire::SendRequest>().entries.at(0);
-    EXPECT_EQ(entry.content.data(), asking.contents().span().data());
+    EXPECT_EQ(entry.content.data(), asking.contents().flatten().data());
     EXPECT_EQ(
         wire::decode_publication(as_text(entry.content.first(entry.content.size() - entry.label_bytes).subspan(2))),
         (wire::Publication{"s", {{{"b", "Binary", "a"}}, {{"AWSTraceHeader", "String", "Root=1"}}}}));

@@ -33,7 +33,7 @@ public:
     const Operation& operation() const {
         return std::get<Operation>(request().operation);
     }
-    Buffer contents() const { return exchange_->contents(); }
+    BufferChain contents() const { return exchange_->contents(); }
     Asking& answer(wire::ResponseBody body) {
         wire::Response response;
         response.queue = QueueId(1);

@@ -23,22 +23,35 @@ TEST(Md5OfEach, agrees_with_single_digests_for_every_count_and_padding) {
     }
 }
 
-TEST(Md5OfEach, a_batch_with_a_refused_entry_has_the_right_digests_and_one_buffer) {
+TEST(Md5OfEach, a_batch_with_a_refused_entry_has_the_right_digests_and_contents) {
     std::string entries = R"({"Id":"empty","MessageBody":""})";
     for (const std::string id : {"a", "b", "c", "d", "e"}) {
         entries.append(R"(,{"Id":")").append(id).append(R"(","MessageBody":"body )").append(id).append("\"}");
     }
     Asking batch("SendMessageBatch", on_q(R"("Entries":[)" + entries + ']'));
-    const Buffer contents = batch.contents();
-    EXPECT_EQ(contents.text(), "body abody bbody cbody dbody e");
+    const BufferChain contents = batch.contents();
+    EXPECT_EQ(contents.flatten().text(), "body abody bbody cbody dbody e");
     const auto& sent = batch.operation<wire::SendRequest>().entries;
     ASSERT_EQ(sent.size(), 5U);
-    for (size_t i = 0; i < sent.size(); ++i) EXPECT_EQ(sent[i].content.data(), contents.data() + 6 * i);
+    for (size_t i = 0; i < sent.size(); ++i) EXPECT_EQ(sent[i].content.data(), contents.parts().at(i).data());
     wire::SendResponse response;
     response.results.resize(5);
     const std::string outcome = batch.answer(response).outcome();
     EXPECT_TRUE(says(outcome, md5_hex("body a") + R"("},{"Id":"b")"));
     EXPECT_TRUE(says(outcome, md5_hex("body e") + R"("}],"Failed")"));
+}
+
+TEST(SentBodies, stay_where_the_request_has_them) {
+    http::Request request;
+    request.path = "/";
+    request.headers.push_back({"x-amz-target", "AmazonSQS.SendMessage"});
+    request.body = on_q(R"("MessageBody":"a \"quoted\" body")");
+    const char* in_request = request.body.data() + request.body.find("a \\");
+    Exchange exchange(Caller{UserId(7), "team", "111122223333", "eu", "sqs", "http://h"}, Envelope(request, "id"));
+    ASSERT_TRUE(std::holds_alternative<wire::Request>(exchange.begin(std::move(request))));
+    const Buffer contents = exchange.contents().flatten();
+    EXPECT_EQ(contents.text(), R"(a "quoted" body)");
+    EXPECT_EQ(static_cast<const void*>(contents.data()), in_request);
 }
 
 }  // namespace
