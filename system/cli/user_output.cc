@@ -28,7 +28,7 @@ std::string actions_text(const metadata::Grant& grant) {
     if (const auto one = metadata::only_queue(grant))
         return text + (metadata::is_topic_name(*one) ? "on topic " : "on ") +
                std::string(metadata::without_topic_mark(*one));
-    return text + (grant.queue_prefix.empty() ? "on all queues" : "on " + grant.queue_prefix + "*");
+    return text + (grant.queue_prefix.empty() ? "on all queues and topics" : "on " + grant.queue_prefix + "*");
 }
 
 std::string grant_text(const metadata::Grant& grant) {

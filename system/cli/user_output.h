@@ -15,7 +15,7 @@ void print_users(const wire::ListUsersResponse& list, bool json);
 void print_revoked(const std::string& name, const std::vector<metadata::Grant>& left, bool changed, bool json);
 // Prints after a deletion which queues the user leaves behind, or why they could not be listed.
 void print_deleted(const std::string& name, const Result<std::vector<std::string>>& left, bool json);
-// Returns "receive delete_message on jobs*; denied purge on all queues", or "nothing".
+// Returns "receive delete_message on jobs*; denied purge on all queues and topics", or "nothing".
 std::string grants_text(const std::vector<metadata::Grant>& grants);
 // Returns "worker may now receive on jobs", for a grant that was just made.
 std::string granted_text(const std::string& name, const metadata::Grant& grant);

@@ -21,18 +21,18 @@ void revocations(const DevCluster& cluster) {
     cluster.ok({"user", "grant", "worker", "send", "receive"});
     cluster.ok({"user", "grant", "worker", "purge", "--deny"});
     const std::string all =
-        "receive delete_message on jobs*; send receive on all queues; denied purge "
-        "on all queues";
+        "receive delete_message on jobs*; send receive on all queues and topics; denied purge "
+        "on all queues and topics";
     const std::string unchanged = "nothing revoked: worker has no such grant; it has: " + all + "\n";
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "all", "--prefix", "job"}), unchanged);
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "purge"}), unchanged);
     expect_refusal(cluster.run({"user", "revoke", "nobody", "all"}), "user_does_not_exist");
 
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "receive", "peek", "--prefix", ""}),
-              "revoked; worker still has: receive delete_message on jobs*; send on all queues; denied "
-              "purge on all queues\n");
+              "revoked; worker still has: receive delete_message on jobs*; send on all queues and topics; denied "
+              "purge on all queues and topics\n");
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "all"}),
-              "revoked; worker still has: denied purge on all queues\n");
+              "revoked; worker still has: denied purge on all queues and topics\n");
     const std::string listed = cluster.ok({"user", "list"});
     EXPECT_EQ(listed.find("receive"), std::string::npos) << listed;
     EXPECT_EQ(cluster.ok({"user", "revoke", "worker", "all", "--deny", "--json"}),
@@ -54,14 +54,14 @@ void development_key(const DevCluster& cluster) {
 // "all" means everything that can be done with queues, so that nobody becomes an administrator by accident.
 void administrators(const DevCluster& cluster) {
     cluster.ok({"user", "create", "tester"});
-    EXPECT_EQ(cluster.ok({"user", "grant", "tester", "all"}), "tester may now do all on all queues\n");
-    EXPECT_NE(cluster.ok({"user", "list"}).find("allow all on all queues"), std::string::npos);
+    EXPECT_EQ(cluster.ok({"user", "grant", "tester", "all"}), "tester may now do all on all queues and topics\n");
+    EXPECT_NE(cluster.ok({"user", "list"}).find("allow all on all queues and topics"), std::string::npos);
     expect_refusal(cluster.run({"user", "grant", "tester", "administer", "--prefix", "jobs"}), "whole cluster");
     EXPECT_EQ(cluster.ok({"user", "grant", "tester", "administer"}),
               "tester may now administer the whole cluster: all users, keys and queues\n");
     EXPECT_EQ(cluster.ok({"user", "grant", "tester", "all", "--deny"}),
-              "tester is now denied all and administer on all queues\n");
-    EXPECT_NE(cluster.ok({"user", "list"}).find("deny all and administer on all queues"), std::string::npos);
+              "tester is now denied all and administer on all queues and topics\n");
+    EXPECT_NE(cluster.ok({"user", "list"}).find("deny all and administer on all queues and topics"), std::string::npos);
     cluster.ok({"user", "revoke", "tester", "all", "--deny"});
     cluster.ok({"user", "revoke", "tester", "all"});
     EXPECT_EQ(cluster.ok({"user", "grant", "tester", "send", "--queue", "jobs"}),

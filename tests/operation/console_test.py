@@ -437,7 +437,7 @@ class Pages(Browser):
         self.use("Grant")
         self.press(Keys.SPACE)
         self.use("Grant")
-        self.sees("send on all queues")
+        self.sees("send on all queues and topics")
 
     def test_the_buttons_of_a_viewer_are_off_and_say_why(self):
         self.sign_in(self.viewer)

@@ -36,7 +36,7 @@ function grant(user) {
 
 function grantText({ effect, actions: names, queue_prefix: prefix, topic }) {
   const all = actions.slice(0, 11), what = all.every(action => names.includes(action)) ? ["all", ...names.filter(name => !all.includes(name))] : names;
-  return `${effect === "deny" ? "denied: " : ""}${what.join(", ")} on ${topic ? "topic " + topic : prefix.endsWith("$") ? prefix.slice(0, -1) : prefix ? prefix + "*" : "all queues"}`;
+  return `${effect === "deny" ? "denied: " : ""}${what.join(", ")} on ${topic ? "topic " + topic : prefix.endsWith("$") ? prefix.slice(0, -1) : prefix ? prefix + "*" : "all queues and topics"}`;
 }
 
 function revoke(user, one) {
