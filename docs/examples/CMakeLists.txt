@@ -1,4 +1,4 @@
-# Builds the C++ examples of ../consumers.md against an installed Quern.
+# Builds the C++ examples of ../clients/consumers.md against an installed Quern.
 cmake_minimum_required(VERSION 3.16)
 project(quern_worker CXX)
 set(CMAKE_CXX_STANDARD 17)
