@@ -191,7 +191,7 @@ TEST_AT_EACH_LEVEL(DropOldest, one_large_message_does_not_make_a_million_small_o
     a.queue_bytes_max = 1000;
     a.overflow = Overflow::drop_oldest;
     GroupFixture f(level, a);
-    ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/concepts/guarantees.md names this number";
+    ASSERT_EQ(GroupBounds{}.removals_per_entry_max, 32'768u) << "docs/concepts/queues.md names this number";
     ASSERT_EQ(GroupBounds{}.removals_per_message_min, 4u) << "logs that were written already depend on it";
     f.send_many(2 * GroupBounds{}.removals_per_entry_max + 1000, 0);
     f.send(1000);
