@@ -1,7 +1,7 @@
 """An SVG chart of the comparison: one panel of bars for each row that has peers. Each scale starts at zero."""
 from html import escape
 
-from rows import PEERS, ROWS, TITLES, Record, Row, Spread, number_text, row_spread, row_unit, select
+from rows import PEERS, ROWS, TITLES, Record, Row, Spread, higher_is_better, number_text, row_spread, row_unit, select
 
 PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH_MAX = 430, 85, 250
 LINE_HEIGHT, TITLE_HEIGHT, MARGIN = 22, 46, 16
@@ -25,7 +25,7 @@ def panel(records: list[Record], row: Row) -> list[str]:
     spreads = {name: row_spread(records, row, name) for name in TITLES if select(records, row=row.name, system=name)}
     top = max((figures.high for figures in spreads.values() if figures), default=0)
     shapes = [text(0, 14, row.title, ' font-weight="bold"'),
-              text(0, 32, "Higher is better" if row.figure == "rate" else "Lower is better", GREY)]
+              text(0, 32, "Higher is better" if higher_is_better(row) else "Lower is better", GREY)]
     for index, (name, figures) in enumerate(spreads.items()):
         y = TITLE_HEIGHT + index * LINE_HEIGHT - 4
         shapes.append(text(0, y + 13, TITLES[name]))

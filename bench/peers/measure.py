@@ -4,82 +4,27 @@ import math
 import os
 import subprocess
 import time
-from dataclasses import dataclass
 from pathlib import Path
-from typing import Callable, Iterator, Mapping, Sequence, TypeVar
+from typing import Iterator, Sequence, TypeVar
 
+import production
+from meters import START_S, LoadGenerator, cores_during, cpu_meter, prefixed, settle, words_of
 from rows import Record, Row
-from servers import Cluster, Quern, children_by_parent, cpu_seconds
+from servers import Cluster, Quern
 
 T = TypeVar("T")
-PAUSE_S = 0.2
-QUIET_CORES = 0.1  # all servers together use less than this when they have finished their background work
 WARM_UP_S = 1  # of `quern bench`
-START_S = 3  # new nodes fill their spare log files
 QUIESCE_S = 10  # idle groups stop their heartbeats
-
-
-def words_of(options: Mapping[str, object]) -> list[str]:
-    return [str(word) for name, value in options.items() for word in (f"--{name}", value)]
-
-
-@dataclass
-class LoadGenerator:
-    program: Path
-
-    def run(self, cluster: Cluster, workload: str, options: dict[str, object], sqs: bool = False) -> Record:
-        words = words_of(cluster.load_options() | options)
-        done = subprocess.run([str(self.program), "sqs" if sqs else cluster.backend, workload, *words],
-                              env=cluster.env, cwd=cluster.folder, capture_output=True, text=True, errors="replace")
-        if cluster.has_ended():
-            return {"error": "a server has ended"}  # the others may have carried on, with less to do
-        if done.returncode not in (0, 1) or not done.stdout:
-            return {"error": f"the load generator exited with {done.returncode}: {done.stderr[:200]}"}
-        return dict(json.loads(done.stdout))
 
 
 def rotated(items: Sequence[T], steps: int) -> list[T]:
     return [items[(index + steps) % len(items)] for index in range(len(items))]
 
 
-def cpu_meter(clusters: Sequence[Cluster]) -> Callable[[], float]:
-    """Returns a function that tells how many cores the servers and their children have used since this call."""
-    pids, children = [process.pid for cluster in clusters for process in cluster.processes], children_by_parent()
-    pids += [child for pid in pids for child in children.get(pid, [])]
-    began, before = time.monotonic(), {pid: cpu_seconds(pid) for pid in pids}
-    return lambda: sum(max(0, cpu_seconds(pid) - before[pid]) for pid in pids) / (time.monotonic() - began)
-
-
-def cores_during(cluster: Cluster, seconds: float) -> float:
-    cores = cpu_meter([cluster])
-    time.sleep(seconds)
-    return cores()
-
-
-def machine_cpu_seconds() -> float:
-    user, nice, system = map(int, Path("/proc/stat").read_text().split()[1:4])
-    return (user + nice + system) / os.sysconf("SC_CLK_TCK")
-
-
-def settle(clusters: Sequence[Cluster]) -> Record:
-    """Keeps a run from paying for the previous one's dirty pages, deleted files and compactions. Waits up to 5 s.
-
-    Returns how busy the whole machine was in the last pause.
-    """
-    for _ in range(25):
-        cores, before = cpu_meter(clusters), machine_cpu_seconds()
-        time.sleep(PAUSE_S)
-        background = (machine_cpu_seconds() - before) / PAUSE_S
-        if cores() < QUIET_CORES:
-            break
-    subprocess.run(["sync", "--file-system", clusters[0].folder], check=True)
-    return {"background_cores": round(background, 2)}
-
-
 def quern_bench(cluster: Quern, row: Row, number: int, seconds: int) -> Record:
-    """Clients at the leader's node save a hop. So that chance does not decide, node 1 leads the group of the first
-    queue, and all clients of a round connect to the same node."""
-    cluster.wait_until("node 1 led", lambda: '"leader":1' in cluster.command("cluster", "transfer-leader", "1", "1"))
+    """Clients at the leader's node save a hop. So that chance does not decide, node 1 leads all data groups, and
+    all clients of a round connect to the same node."""
+    cluster.lead(1)
     port = cluster.ports[0 if row.at_leader else number % len(cluster.ports)]
     options = {"endpoint": f"127.0.0.1:{port}", "operation": row.workload, "seconds": seconds, **row.options}
     command = [str(cluster.programs / "quern"), "bench", "--json", "--verify", *words_of(options)]
@@ -112,16 +57,16 @@ def on_own_cluster(build: Quern, row: Row, number: int, seconds: float) -> Recor
 
 
 def can_run(cluster: Cluster, row: Row) -> bool:
-    if "subscribers" in row.options:
-        return cluster.name in ("quern", "rabbitmq")
-    return cluster.has_sqs or not row.sqs if isinstance(cluster, Quern) else not (row.sqs or row.own_cluster)
+    if not isinstance(cluster, Quern):
+        return row.is_for(cluster.name)
+    return cluster.name == "quern" if "subscribers" in row.options else cluster.has_sqs or not row.sqs
 
 
 def compare(load: LoadGenerator | None, clusters: list[Cluster], rows: list[Row], rounds: int,
-            seconds: float) -> Iterator[Record]:
+            seconds: float, scale: production.Scale = production.Scale()) -> Iterator[Record]:
     """All clusters stay up. They take turns within each row, so that the runs of a ratio are seconds apart.
 
-    Rows with their own cluster need neither `load` nor running clusters.
+    Rows with their own cluster need neither `load` nor running clusters, and production rows only `load`.
     """
     for number in range(rounds):
         for index, row in enumerate(rows):
@@ -133,14 +78,13 @@ def compare(load: LoadGenerator | None, clusters: list[Cluster], rows: list[Row]
                     yield run | on_own_cluster(cluster, row, number, seconds)
                     continue
                 assert load
+                if row.production:
+                    yield run | production.run(load, cluster, row, seconds, scale)
+                    continue
                 background = settle(clusters)
                 idle_cores = cpu_meter([other for other in clusters if other is not cluster])
                 result = load.run(cluster, row.workload, {**row.options, "measure-ms": round(seconds * 1000)}, row.sqs)
                 yield run | {"idle_cores": round(idle_cores(), 4)} | background | result
-
-
-def prefixed(prefix: str, result: Record) -> Record:
-    return {key if key == "error" else f"{prefix}_{key}": value for key, value in result.items()}
 
 
 def backlog(load: LoadGenerator, builds: list[Quern], counts: list[int], size: int, rounds: int) -> Iterator[Record]:

@@ -1,8 +1,8 @@
 """Markdown tables of saved runs. Failed runs are listed first, and count in no figure."""
 from typing import Callable, Iterable
 
-from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round, lead, number_text, ratios, row_spread,
-                  row_unit, select, spread, systems)
+from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round, higher_is_better, lead, number_text,
+                  ratios, row_spread, row_unit, select, spread, systems)
 
 BUSY_IDLE_CORES = 0.1
 COSTS = {"server_cpu_us": "Server CPU", "p50_us": "p50", "p99_us": "p99"}
@@ -52,7 +52,7 @@ def lead_cell(records: list[Record], row: Row) -> str:
 def results_line(records: list[Record], row: Row, names: list[str]) -> list[str]:
     spreads = {name: row_spread(records, row, name) for name in names}
     medians = [figures.median for name, figures in spreads.items() if figures and name in TITLES]
-    best = (max if row.figure == "rate" else min)(medians) if len(medians) > 1 else None
+    best = (max if higher_is_better(row) else min)(medians) if len(medians) > 1 else None
     cells = [cell(figures, row_unit(row), figures is not None and figures.median == best)
              + failures(records, row=row.name, system=name) for name, figures in spreads.items()]
     return [row.title, *map(str.strip, cells)] + ([lead_cell(records, row)] if PEERS.keys() & set(names) else [])

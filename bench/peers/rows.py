@@ -18,6 +18,17 @@ class Row(NamedTuple):
     tls: bool = False
     at_leader: bool = False  # whether `quern bench` always connects to the leader, as the load generator does
     baseline: str = ""  # the row that this one is compared with
+    production: bool = False  # each run starts a new cluster of Quern or RabbitMQ; see production.py
+    round_trip_us: int | None = None  # between nodes that have their own network namespaces
+
+    @property
+    def shares_clusters(self) -> bool:
+        return not (self.own_cluster or self.production)
+
+    def is_for(self, peer: str) -> bool:
+        if self.sqs or self.own_cluster:
+            return False
+        return peer == "rabbitmq" or not (self.production or "subscribers" in self.options)
 
 
 BATCHES = {"in-flight": 8, "batch": 100, "size": 100}
@@ -53,10 +64,37 @@ ROWS += [Row(f"fan-out-{count}", f"Deliveries/s to {count} subscribed queues", "
 ROWS += [Row(f"publish-{count}", f"Publish latency, {count} subscribers, 1 in flight, p50", "p50_us", "send",
              {"in-flight": 1, "subscribers": count}, baseline="send-1") for count in SUBSCRIBERS]
 
+STEADY = {"rate": 1000, "backlog": 100_000, "prefetch": 10}
+LARGE_BODIES = {"size": 65536, "in-flight": 32, "prefetch": 10}
+SPREAD_OUT = [
+    Row("send-1", "send latency, 1 in flight, p50", "p50_us", "send", {"in-flight": 1}),
+    Row("send-256", "sends/s, 256 in flight", "rate", "send", {"in-flight": 256}),
+    Row("cycle", "send, receive and delete, messages/s", "rate", "cycle", {"in-flight": 256}),
+    Row("rebuild", "rebuilding a replica, MiB/s", "mib_rate", "rebuild", LARGE_BODIES),
+]
+ROWS += [row._replace(production=True) for row in [
+    Row("tail", "Send latency at 1,000 messages/s, p99.9", "p999_us", "steady", STEADY | {"in-flight": 1024}),
+    Row("sqs-tail", "SQS send latency at 1,000 messages/s, p99.9", "p999_us", "steady", STEADY | {"in-flight": 64},
+        sqs=True),
+    Row("cycle-64k", "Cycle of 64 KiB messages, messages/s", "rate", "cycle", LARGE_BODIES),
+    Row("sqs-cycle-64k", "SQS cycle of 64 KiB messages, messages/s", "rate", "cycle", LARGE_BODIES, sqs=True),
+    Row("queues", "Cycle over 1,000 queues, messages/s", "rate", "cycle", {"in-flight": 256, "queues": 1000}),
+    Row("written-flow", "Bytes written per byte of a flowing queue", "written", "flow", {"size": 1024}),
+    Row("written-backlog", "Bytes written per byte of a backlog", "written", "fill", {"size": 1024}),
+    *(one for row in SPREAD_OUT for one in (
+        row._replace(name=f"near-{row.name}", title=f"No delay: {row.title}", round_trip_us=0),
+        row._replace(name=f"zones-{row.name}", title=f"2 ms apart: {row.title}", round_trip_us=2000,
+                     baseline=f"near-{row.name}"))),
+]]
+
 
 def with_baselines(names: list[str]) -> list[Row]:
     wanted = {*names, *(row.baseline for row in ROWS if row.name in names)}
     return [row for row in ROWS if row.name in wanted]
+
+
+def higher_is_better(row: Row) -> bool:
+    return row.figure.endswith("rate")
 
 
 class Spread(NamedTuple):
@@ -92,7 +130,7 @@ def systems(records: list[Record]) -> list[str]:
 def advantage(records: list[Record], row: Row, other: str) -> dict[int, float]:
     """How many times better than the other system Quern was in each round."""
     ours, theirs = (by_round(records, row.figure, row=row.name, system=name) for name in ("quern", other))
-    return ratios(ours, theirs) if row.figure == "rate" else ratios(theirs, ours)
+    return ratios(ours, theirs) if higher_is_better(row) else ratios(theirs, ours)
 
 
 def lead(records: list[Record], row: Row) -> dict[int, float]:
@@ -109,11 +147,11 @@ def number_text(value: float) -> str:
 
 
 def row_spread(records: list[Record], row: Row, system: str) -> Spread | None:
-    """In the row's unit: messages per second, or milliseconds."""
-    scale = 1 if row.figure == "rate" else 1000
+    """In the row's unit, which for a time is milliseconds."""
+    scale = 1000 if row_unit(row) else 1
     values = by_round(records, row.figure, row=row.name, system=system)
     return spread({number: value / scale for number, value in values.items()})
 
 
 def row_unit(row: Row) -> str:
-    return "" if row.figure == "rate" else " ms"
+    return " ms" if row.figure.endswith("_us") else ""

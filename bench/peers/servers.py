@@ -1,4 +1,4 @@
-"""Three-node clusters of each system on 127.0.0.1, with all their files in one folder."""
+"""Three-node clusters of each system on this machine, with all their files in one folder."""
 import contextlib
 import itertools
 import json
@@ -9,12 +9,15 @@ import shutil
 import socket
 import subprocess
 import time
+import urllib.request
 from pathlib import Path
-from typing import Callable, TypeVar
+from typing import Any, Callable, TypeVar
 
+from network import Network
 from node_files import Table, certify, node_config, write_secret
 
 NODES = range(3)
+PATIENCE_S = 300
 PORT_RANGE = range(24000, 32000)  # below the range of outgoing connections
 PORTS = itertools.cycle(PORT_RANGE)
 AnyCluster = TypeVar("AnyCluster", bound="Cluster")
@@ -67,6 +70,12 @@ class Cluster:
         self.ports = [free_port() for _ in NODES]
         self.processes: list[subprocess.Popen[bytes]] = []
         self.env = dict(os.environ)
+        self.network = Network()
+        self.client_node = 0  # in namespaces, clients are beside this node and connect only to it
+
+    def another(self, folder: Path) -> "Cluster":
+        """A cluster of the same programs that has not started."""
+        raise NotImplementedError
 
     def start(self) -> None:
         """Returns when the cluster can serve."""
@@ -75,8 +84,22 @@ class Cluster:
     def version(self) -> str:
         raise NotImplementedError
 
+    def rebuild(self, queue: str) -> dict[str, float]:
+        """Discards the last node's replica of the queue, and waits `rebuild_s` until a new one has applied the log."""
+        raise NotImplementedError
+
+    def reachable(self, ports: list[int]) -> str:
+        return ",".join(map(str, ports)) if self.network.is_shared else str(ports[self.client_node])
+
+    def all_listen(self) -> bool:
+        for node in NODES:
+            with self.network.at(node):
+                if not listens(self.ports[node]):
+                    return False
+        return True
+
     def load_options(self) -> dict[str, object]:
-        return {"ports": ",".join(map(str, self.ports)), "data": self.folder,
+        return {"ports": self.reachable(self.ports), "data": self.folder,
                 "pids": ",".join(str(process.pid) for process in self.processes)}
 
     def spawn(self, log: str, *command: object, **env: object) -> None:
@@ -86,8 +109,9 @@ class Cluster:
                 env=self.env | {name: str(value) for name, value in env.items()}))
 
     def output(self, *command: object) -> str:
-        return subprocess.run(list(map(str, command)), env=self.env, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=120).stdout.strip()
+        with self.network.at(0):
+            return subprocess.run(list(map(str, command)), env=self.env, stdin=subprocess.DEVNULL,
+                                  capture_output=True, text=True, timeout=PATIENCE_S).stdout.strip()
 
     def logs(self) -> list[str]:
         return [log.read_text(errors="replace") for log in sorted(self.folder.glob("*.log"))]
@@ -97,7 +121,7 @@ class Cluster:
         return any(process.poll() is not None for process in self.processes)
 
     def wait_until(self, what: str, condition: Callable[[], object]) -> None:
-        deadline = time.monotonic() + 300
+        deadline = time.monotonic() + PATIENCE_S
         while not condition():
             ended = self.has_ended()
             if ended or time.monotonic() > deadline:
@@ -144,6 +168,10 @@ class Quern(Cluster):
         # The first release has no SQS gateway, and refuses the key `sqs`.
         self.has_sqs = b"AmazonSQS" in (programs / "quernd").read_bytes()
         self.sqs_ports = [free_port() for _ in NODES]
+        self.admin_ports = [free_port() for _ in NODES]
+
+    def another(self, folder: Path) -> "Quern":
+        return Quern(self.name, folder, self.programs, self.tls)
 
     def stop(self) -> None:
         """A node that was built with counters writes its profile only if it exits by itself."""
@@ -160,22 +188,73 @@ class Quern(Cluster):
         for name in "cluster", "admin":
             write_secret(self.folder / f"{name}.secret", secrets.token_hex(32))
         if self.tls:
-            certify(self.programs / "quern", self.folder, ["127.0.0.1"] * len(NODES))
-        founders: list[Table] = [{"host": "127.0.0.1", "client_port": port, "peer_port": free_port()}
-                                 for port in self.ports]
-        for node in NODES:
-            settings = {"client": f"127.0.0.1:{self.ports[node]}", "peer": f"127.0.0.1:{founders[node]['peer_port']}",
-                        "data": f"{self.folder}/data{node}"}
+            certify(self.programs / "quern", self.folder, self.network.hosts)
+        founders: list[Table] = [{"host": host, "client_port": port, "peer_port": free_port()}
+                                 for host, port in zip(self.network.hosts, self.ports)]
+        for node, founder in enumerate(founders):
+            settings: dict[str, str | int] = {
+                "client": f"{self.network.listen}:{self.ports[node]}", "admin": f"127.0.0.1:{self.admin_ports[node]}",
+                "peer": f"{founder['host']}:{founder['peer_port']}", "data": f"{self.folder}/data{node}"}
             if self.has_sqs:
                 settings["sqs"] = f"127.0.0.1:{self.sqs_ports[node]}"
+            if not self.network.is_shared:
+                settings["unencrypted"] = True
             (self.folder / f"n{node}.toml").write_text(node_config(self.folder, node + 1, settings, founders, self.tls))
         self.start_nodes()
 
+    def start_node(self, node: int) -> None:
+        with self.network.at(node):
+            self.spawn(f"n{node}", self.programs / "quernd", "--config", self.folder / f"n{node}.toml")
+
     def start_nodes(self) -> None:
         for node in NODES:
-            self.spawn(f"n{node}", self.programs / "quernd", "--config", self.folder / f"n{node}.toml")
-        self.wait_until("it listened", lambda: all(map(listens, self.ports)))
+            self.start_node(node)
+        self.wait_until("it listened", self.all_listen)
         self.wait_until("it was healthy", lambda: '"healthy":true' in self.command("cluster", "status"))
+
+    def groups(self) -> dict[int, dict[str, Any]]:
+        status = json.loads(self.command("cluster", "status") or "{}")
+        return {group["group"]: group for group in status.get("groups", [])}
+
+    def queue(self, name: str) -> dict[str, Any]:
+        return dict(json.loads(self.command("queue", "show", name) or "{}"))
+
+    def lead(self, node_id: int) -> None:
+        """Makes this node the leader of all data groups, since a new queue may go to any."""
+        for group in self.groups().keys() - {0}:
+            self.wait_until(f"node {node_id} led", lambda: f'"leader":{node_id}' in
+                            self.command("cluster", "transfer-leader", str(group), str(node_id)))
+
+    def metric(self, name: str) -> float:
+        """The sum over all nodes."""
+        total = 0.0
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        for node in NODES:
+            with self.network.at(node), direct.open(f"http://127.0.0.1:{self.admin_ports[node]}/metrics") as page:
+                total += sum(map(float, re.findall(rf"^quern_{name} (\S+)", page.read().decode(), re.MULTILINE)))
+        return total
+
+    def rebuild(self, queue: str) -> dict[str, float]:
+        """The node restarts on an empty disk and joins under a new ID. In the end it leads.
+
+        The time runs from when the copy shows on the wire, because the cluster's status tells of it late.
+        """
+        number, new_id = self.queue(queue)["group"], len(NODES) + 1
+        goal, old = self.groups()[number]["commit"], self.processes.pop()
+        old.kill()
+        old.wait()
+        shutil.rmtree(self.folder / f"data{NODES[-1]}")
+        started, before = time.monotonic(), self.network.received_bytes(NODES[-1])
+        self.start_node(NODES[-1])
+        self.wait_until("the copy began", lambda: self.network.received_bytes(NODES[-1]) > before + 2**19)
+        began = time.monotonic()
+        self.wait_until("the new replica had caught up", lambda: any(
+            replica["node"] == new_id and replica["applied"] >= goal
+            for replica in self.groups().get(number, {}).get("replicas", [])))
+        figures = {"join_s": began - started, "rebuild_s": time.monotonic() - began,
+                   "snapshot_mib": self.metric("snapshot_body_bytes_sent_total") / 2**20}
+        self.lead(new_id)
+        return figures
 
     def command(self, *words: str) -> str:
         return self.output(self.programs / "quern", "--json", "--timeout", 5,
@@ -185,7 +264,7 @@ class Quern(Cluster):
         return self.output(self.programs / "quern", "--version").removeprefix("quern ")
 
     def load_options(self) -> dict[str, object]:
-        return super().load_options() | {"sqs-ports": ",".join(map(str, self.sqs_ports))}
+        return super().load_options() | {"sqs-ports": self.reachable(self.sqs_ports)}
 
     def memory_bytes(self) -> int:
         """The resident memory of the largest node."""
@@ -239,18 +318,23 @@ class RabbitMq(Cluster):
 
     def __init__(self, name: str, folder: Path, prefix: Path) -> None:
         super().__init__(name, folder)
-        self.scripts = self.scripts_of(prefix)
+        self.prefix, self.scripts = prefix, self.scripts_of(prefix)
         self.epmd_port = free_port()
         self.env.update(
             PATH=f"{prefix}/bin:{self.env['PATH']}", HOME=str(folder), ERL_EPMD_ADDRESS="127.0.0.1",
-            ERL_EPMD_PORT=str(self.epmd_port), RABBITMQ_CONF_ENV_FILE="/dev/null", RABBITMQ_NODENAME="n0@localhost",
+            ERL_EPMD_PORT=str(self.epmd_port), RABBITMQ_CONF_ENV_FILE="/dev/null", RABBITMQ_USE_LONGNAME="true",
             RABBITMQ_ENABLED_PLUGINS_FILE=f"{folder}/plugins", RABBITMQ_CONFIG_FILE=f"{folder}/rabbitmq.conf",
             RABBITMQ_NODE_IP_ADDRESS="127.0.0.1",
-            RUNNING_UNDER_SYSTEMD="true",  # the start script then execs the server, so the process id stays valid
-            RABBITMQ_CTL_ERL_ARGS="-kernel inet_dist_use_interface {127,0,0,1}",
-            # No busy waiting, as RabbitMQ advises for nodes that share cores.
-            RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+sbwt none +sbwtdcpu none +sbwtdio none "
-                                                "-kernel inet_dist_use_interface {127,0,0,1}")
+            RUNNING_UNDER_SYSTEMD="true")  # the start script then execs the server, so the process id stays valid
+
+    def another(self, folder: Path) -> "RabbitMq":
+        return RabbitMq(self.name, folder, self.prefix)
+
+    def node_name(self, node: int) -> str:
+        return f"n{node}@{self.network.hosts[node]}"
+
+    def interface(self, node: int) -> str:
+        return f"-kernel inet_dist_use_interface {{{self.network.hosts[node].replace('.', ',')}}}"
 
     @staticmethod
     def scripts_of(prefix: Path) -> Path:
@@ -264,19 +348,49 @@ class RabbitMq(Cluster):
         (self.folder / ".erlang.cookie").write_text(secrets.token_hex(16))
         (self.folder / "rabbitmq.conf").write_text(
             "cluster_formation.peer_discovery_backend = classic_config\nlog.file.level = warning\n"
-            + "".join(f"cluster_formation.classic_config.nodes.{node + 1} = n{node}@localhost\n" for node in NODES))
-        self.spawn("epmd", "epmd", "-port", self.epmd_port, "-address", "127.0.0.1")
-        self.wait_until("epmd listened", lambda: listens(self.epmd_port))
+            + "".join(f"cluster_formation.classic_config.nodes.{node + 1} = {self.node_name(node)}\n"
+                      for node in NODES))
+        self.env.update(RABBITMQ_NODENAME=self.node_name(0), RABBITMQ_CTL_ERL_ARGS=self.interface(0))
+        for node in NODES[:1] if self.network.is_shared else NODES:
+            with self.network.at(node):
+                self.spawn("epmd", "epmd", "-port", self.epmd_port, "-address", self.network.hosts[node])
+                self.wait_until("epmd listened", lambda: listens(self.epmd_port))
         for node in NODES:
             data = self.folder / f"data{node}"
-            self.spawn(f"n{node}", self.scripts / "rabbitmq-server", RABBITMQ_NODENAME=f"n{node}@localhost",
-                       RABBITMQ_NODE_PORT=self.ports[node], RABBITMQ_DIST_PORT=free_port(), RABBITMQ_MNESIA_BASE=data,
-                       RABBITMQ_LOG_BASE=data / "log")
-        self.wait_until("it listened", lambda: all(map(listens, self.ports)))
+            with self.network.at(node):
+                self.spawn(f"n{node}", self.scripts / "rabbitmq-server", RABBITMQ_NODENAME=self.node_name(node),
+                           RABBITMQ_NODE_PORT=self.ports[node], RABBITMQ_DIST_PORT=free_port(),
+                           RABBITMQ_MNESIA_BASE=data, RABBITMQ_LOG_BASE=data / "log",
+                           # No busy waiting, as RabbitMQ advises for nodes that share cores.
+                           RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+sbwt none +sbwtdcpu none +sbwtdio none "
+                                                               + self.interface(node))
+        self.wait_until("it listened", self.all_listen)
         self.wait_until("all nodes had joined", lambda: self.evaluate("length(rabbit_nodes:all_running()).") == "3")
 
     def evaluate(self, expression: str) -> str:
         return self.output(self.scripts / "rabbitmqctl", "--quiet", "eval", expression)
 
     def version(self) -> str:
-        return self.evaluate("rabbit_misc:version().").strip('"')
+        plugins = (self.scripts / "rabbitmq-server").resolve().parents[1] / "plugins"
+        return "".join(folder.name.removeprefix("rabbit-") for folder in plugins.glob("rabbit-*"))
+
+    def rebuild(self, queue: str) -> dict[str, float]:
+        """Removes the member and adds it again. The server keeps the time, because rabbitmqctl starts slowly."""
+        output = self.evaluate(f"""
+            Queue = <<"{queue}">>, Node = '{self.node_name(NODES[-1])}',
+            Applied = fun(At) ->
+                case catch ra:local_query({{'%2F_{queue}', At}}, {{erlang, is_atom, []}}, 60000) of
+                    {{ok, {{{{Index, _}}, _}}, _}} -> Index;
+                    _ -> -1
+                end
+            end,
+            ok = rabbit_quorum_queue:delete_member(<<"/">>, Queue, Node),
+            Goal = Applied(node()), true = Goal > 0,
+            Began = erlang:monotonic_time(millisecond),
+            ok = rabbit_quorum_queue:add_member(<<"/">>, Queue, Node, 60000),
+            Wait = fun Again() -> Applied(Node) >= Goal orelse (timer:sleep(50) == ok andalso Again()) end,
+            Wait(),
+            erlang:monotonic_time(millisecond) - Began.""")
+        if not output.isdigit():
+            raise Failure(f"{self.name}: the member was not added again. {output}")
+        return {"rebuild_s": int(output) / 1000}

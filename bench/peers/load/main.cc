@@ -16,20 +16,27 @@ namespace {
 constexpr const char* usage = R"(Usage: load SYSTEM WORKLOAD --ports PORT,... [OPTION VALUE]...
 
 SYSTEM is quern, sqs, rabbitmq, nats or redis, on 127.0.0.1. The first two need the program `quern` on the PATH and
-the administrator's secret in the file QUERN_SECRET_FILE; sqs also needs --sqs-ports.
+the administrator's secret in the file QUERN_SECRET_FILE; sqs also needs --sqs-ports. With one port, they use
+that node even if it does not lead.
 
   send    sends for --warmup-ms (500) and --measure-ms (2000); latency ends at the acknowledgement
   cycle   also receives and deletes; latency ends at the receiver
+  steady  a cycle at --rate whose receivers leave --backlog (0) messages waiting. Latency runs from when a send was
+          due to its acknowledgement. Writes the line `measuring` to stderr after the warm-up
+  flow    sends, receives and deletes --count messages
   fill    creates --queue and sends --count (100000) messages
   drain   receives and deletes the messages of a fill with the same --queue, --count and --size
 
   --in-flight 256  --batch 1  --rate 0 (unlimited)  --size 1024  --receivers 4  --prefetch 256
   --subscribers N  for send and cycle on quern and rabbitmq: publishes to N queues, each with one receiver; a cycle
                    counts deliveries
-  --pids PID,...   servers whose CPU time is counted
+  --queues N       on quern and rabbitmq: sends to N queues in turn, which the receivers share out
+  --queue NAME     a queue with a name is not deleted at the end
+  --pids PID,...   servers whose CPU time and writes are counted
   --data FOLDER    a folder on the disk whose flushes are counted
 
-CPU time and flushes are per message. Exit status: 0 done, 1 a request or check failed, 2 wrong usage.
+CPU time and flushes are per message; `written` is the bytes that one of three servers writes per byte of a body.
+Exit status: 0 done, 1 a request or check failed, 2 wrong usage.
 )";
 
 const std::map<std::string_view, std::unique_ptr<Backend> (*)(const Options&)> systems = {{"quern", make_quern},
@@ -52,11 +59,13 @@ void set_option(Options& options, std::string_view name, std::string_view value)
         {"--receivers", &options.receivers}, {"--prefetch", &options.prefetch},
         {"--size", &options.size},           {"--count", &options.count},
         {"--rate", &options.rate},           {"--subscribers", &options.subscribers},
+        {"--queues", &options.spread},       {"--backlog", &options.backlog},
         {"--warmup-ms", &options.warmup_ms}, {"--measure-ms", &options.measure_ms}};
     const std::map<std::string_view, std::vector<uint64_t>*> lists = {
         {"--ports", &options.ports}, {"--sqs-ports", &options.sqs_ports}, {"--pids", &options.pids}};
     if (name == "--queue") {
         options.queue = value;
+        options.keeps_queue = true;
     } else if (name == "--data") {
         options.data = value;
     } else if (numbers.contains(name)) {
@@ -80,7 +89,7 @@ Options to_options(const std::vector<std::string_view>& words) {
     for (size_t i = 2; i < words.size(); i += 2) set_option(options, words[i], words[i + 1]);
 
     if (!systems.contains(options.system)) fail("unknown system " + options.system);
-    if (std::ranges::count(std::array{"send", "cycle", "fill", "drain"}, options.workload) == 0) {
+    if (std::ranges::count(std::array{"send", "cycle", "steady", "flow", "fill", "drain"}, options.workload) == 0) {
         fail("unknown workload " + options.workload);
     }
     if (options.ports.empty()) fail("--ports is required");
@@ -95,8 +104,13 @@ Options to_options(const std::vector<std::string_view>& words) {
     if (std::min({options.receivers, options.prefetch, options.count, options.measure_ms}) == 0) {
         fail("--receivers, --prefetch, --count and --measure-ms must be at least 1");
     }
+    if (options.workload == "steady" && options.rate == 0) fail("steady needs --rate");
+    if (options.workload != "steady" && options.backlog != 0) fail("--backlog needs steady");
+    if (options.subscribers + options.spread == 0) return options;
+    if (options.system != "quern" && options.system != "rabbitmq")
+        fail("--subscribers and --queues need quern or rabbitmq");
     if (options.subscribers == 0) return options;
-    if (options.system != "quern" && options.system != "rabbitmq") fail("--subscribers needs quern or rabbitmq");
+    if (options.spread != 0) fail("--subscribers and --queues exclude each other");
     if (options.workload != "send" && options.workload != "cycle") fail("--subscribers needs send or cycle");
     options.receivers = options.subscribers;
     return options;
@@ -107,9 +121,15 @@ void print(const Figures& figures, const std::string& error) {
     rapidjson::Writer writer(text);
     writer.SetMaxDecimalPlaces(4);
     writer.StartObject();
-    for (const auto& [name, value] : figures) {
+    for (const auto& [name, value] : figures.numbers) {
         writer.Key(name.c_str());
         writer.Double(value);
+    }
+    if (!figures.max_us_by_second.empty()) {
+        writer.Key("max_us_by_second");
+        writer.StartArray();
+        for (const double us : figures.max_us_by_second) writer.Uint64(uint64_t(us));
+        writer.EndArray();
     }
     if (!error.empty()) {
         writer.Key("error");

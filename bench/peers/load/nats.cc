@@ -70,9 +70,9 @@ public:
               "publish");
     }
 
-    void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds timeout) override {
+    void collect(std::vector<uint64_t>& acknowledged, std::chrono::microseconds timeout) override {
         for (uint64_t queued = 1; queued > 0; natsSubscription_QueuedMsgs(connection_.subscription, &queued)) {
-            const Owned<natsMsg> reply = connection_.next(timeout);
+            const Owned<natsMsg> reply = connection_.next(std::chrono::ceil<std::chrono::milliseconds>(timeout));
             if (!reply) return;
             const std::string_view text = data_of(reply);
             if (text.find("\"seq\"") == text.npos || text.find("\"error\"") != text.npos) {

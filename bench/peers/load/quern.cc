@@ -25,10 +25,11 @@ void check(const quern::Result<T>& result) {
 
 class QuernSender : public Sender {
 public:
-    QuernSender(const Options& options, uint64_t port) : options_(options), client_(connect_to(port)) {}
+    QuernSender(const Options& options, uint64_t port)
+        : options_(options), destinations_(options.destinations()), client_(connect_to(port)) {}
 
     void submit(uint64_t id, std::string_view body) override {
-        const std::string& to = options_.queue;
+        const std::string& to = destinations_[id % destinations_.size()];
         const bool publishes = options_.subscribers != 0;
         // A program that sends one message at a time uses the blocking call.
         if (options_.in_flight == 1)
@@ -37,7 +38,7 @@ public:
         publishes ? client_.publish(to, body, {}, done) : client_.send(to, body, done);
     }
 
-    void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds timeout) override {
+    void collect(std::vector<uint64_t>& acknowledged, std::chrono::microseconds timeout) override {
         std::unique_lock lock(mutex_);
         changed_.wait_for(lock, timeout, [&] { return !ids_.empty() || !error_.empty(); });
         if (!error_.empty()) fail(error_);
@@ -55,6 +56,7 @@ private:
     }
 
     const Options& options_;
+    const std::vector<std::string> destinations_;
     std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<uint64_t> ids_;
@@ -64,12 +66,47 @@ private:
 
 class QuernReceiver : public Receiver {
 public:
-    QuernReceiver(const Options& options, std::string queue, uint64_t port)
-        : options_(options), queue_(std::move(queue)), client_(connect_to(port)) {}
+    QuernReceiver(const Options& options, std::vector<std::string> queues, uint64_t port)
+        : options_(options), queues_(std::move(queues)), client_(connect_to(port)) {
+        if (queues_.size() == 1) return;
+        for (size_t i = 0; i < queues_.size(); ++i) poll(i);
+    }
 
     void receive(const Handler& handler) override {
         wait_for_deletes(options_.prefetch);  // or a run could count messages whose deletes only pile up
-        const auto messages = client_.receive(queue_, options_.prefetch, wait);
+        if (queues_.size() == 1) return take(client_.receive(queues_[0], options_.prefetch, wait), handler);
+        std::vector<Arrival> arrivals;
+        {
+            std::unique_lock lock(mutex_);
+            changed_.wait_for(lock, wait, [&] { return !arrivals_.empty(); });
+            arrivals.swap(arrivals_);
+        }
+        for (const Arrival& arrival : arrivals) {
+            take(arrival.messages, handler);
+            poll(arrival.queue);
+        }
+    }
+
+    void finish() override { wait_for_deletes(0); }
+
+private:
+    using Messages = quern::Result<std::vector<quern::Message>>;
+    struct Arrival {
+        size_t queue = 0;
+        Messages messages;
+    };
+
+    // Each of several queues has one long poll at a time.
+    void poll(size_t queue) {
+        client_.receive(queues_[queue], options_.prefetch, std::chrono::seconds(20), [this, queue](Messages messages) {
+            std::unique_lock lock(mutex_);
+            arrivals_.push_back({queue, std::move(messages)});
+            lock.unlock();
+            changed_.notify_one();
+        });
+    }
+
+    void take(const Messages& messages, const Handler& handler) {
         check(messages);
         {
             const std::lock_guard lock(mutex_);
@@ -81,9 +118,6 @@ public:
         }
     }
 
-    void finish() override { wait_for_deletes(0); }
-
-private:
     void deleted(const quern::Result<quern::Done>& result) {
         std::unique_lock lock(mutex_);
         if (!result) error_ = result.error().text;
@@ -101,9 +135,10 @@ private:
     }
 
     const Options& options_;
-    const std::string queue_;
+    const std::vector<std::string> queues_;
     std::mutex mutex_;
     std::condition_variable changed_;
+    std::vector<Arrival> arrivals_;
     uint64_t deleting_ = 0;
     uint64_t goal_ = 0;
     std::string error_;
@@ -136,17 +171,16 @@ public:
     }
 
     std::unique_ptr<Sender> sender(uint64_t window) override {
-        const size_t node = leader(options_.subscribers != 0 ? "topic" : "queue", options_.queue);
+        const size_t node = leader(options_.subscribers != 0 ? "topic" : "queue", options_.destinations()[0]);
         if (options_.system == "sqs") return make_sqs_sender(options_, options_.sqs_ports[node], window);
         return std::make_unique<QuernSender>(options_, options_.ports[node]);
     }
 
     std::unique_ptr<Receiver> receiver() override {
-        const std::vector<std::string> queues = options_.queues();
-        const std::string& queue = queues[receivers_++ % queues.size()];
-        const size_t node = leader("queue", queue);
+        const std::vector<std::string> queues = options_.queues_of(receivers_++);
+        const size_t node = leader("queue", queues[0]);
         if (options_.system == "sqs") return make_sqs_receiver(options_, options_.sqs_ports[node]);
-        return std::make_unique<QuernReceiver>(options_, queue, options_.ports[node]);
+        return std::make_unique<QuernReceiver>(options_, queues, options_.ports[node]);
     }
 
 private:
@@ -170,6 +204,7 @@ private:
     }
 
     size_t leader(std::string_view kind, const std::string& name) {
+        if (options_.ports.size() == 1) return 0;
         uint64_t& node = leaders_[name];
         if (node == 0) node = member(show(kind, name), "leader");
         if (node == 0 || node > options_.ports.size()) fail("none of the nodes leads the queue");

@@ -34,10 +34,10 @@ public:
     bool has_input() const { return amqp_frames_enqueued(get()) || amqp_data_in_buffer(get()); }
 
     // Uses poll(), because the library spins through the last millisecond of a timeout.
-    bool wait_for_input(std::chrono::milliseconds timeout) const {
+    bool wait_for_input(std::chrono::microseconds timeout) const {
         amqp_maybe_release_buffers(get());
         pollfd socket{amqp_get_sockfd(get()), POLLIN, 0};
-        return has_input() || poll(&socket, 1, int(timeout.count())) > 0;
+        return has_input() || wait_for_any({&socket, 1}, timeout);
     }
 
     void check(const std::string& method) const {
@@ -54,7 +54,9 @@ private:
 class RabbitSender : public Sender {
 public:
     explicit RabbitSender(const Options& options)
-        : connection_(options), exchange_(options.subscribers != 0 ? connection_.queue : amqp_empty_bytes) {
+        : connection_(options),
+          destinations_(options.destinations()),
+          exchange_(options.subscribers != 0 ? connection_.queue : amqp_empty_bytes) {
         amqp_confirm_select(connection_.get(), channel);
         connection_.check("confirm.select");
     }
@@ -64,13 +66,14 @@ public:
         properties._flags = AMQP_BASIC_DELIVERY_MODE_FLAG;
         properties.delivery_mode = AMQP_DELIVERY_PERSISTENT;
         const amqp_bytes_t bytes{body.size(), const_cast<char*>(body.data())};
-        if (amqp_basic_publish(connection_.get(), channel, exchange_, connection_.queue, 0, 0, &properties, bytes)) {
+        const amqp_bytes_t to = amqp_cstring_bytes(destinations_[id % destinations_.size()].c_str());
+        if (amqp_basic_publish(connection_.get(), channel, exchange_, to, 0, 0, &properties, bytes)) {
             fail("basic.publish failed");
         }
         ids_by_tag_.emplace(++last_tag_, id);
     }
 
-    void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds timeout) override {
+    void collect(std::vector<uint64_t>& acknowledged, std::chrono::microseconds timeout) override {
         for (bool more = connection_.wait_for_input(timeout); more; more = connection_.has_input()) {
             amqp_frame_t frame;
             timeval no_wait{};
@@ -88,6 +91,7 @@ public:
 
 private:
     AmqpConnection connection_;
+    std::vector<std::string> destinations_;
     amqp_bytes_t exchange_;
     uint64_t last_tag_ = 0;
     std::map<uint64_t, uint64_t> ids_by_tag_;
@@ -95,12 +99,14 @@ private:
 
 class RabbitReceiver : public Receiver {
 public:
-    RabbitReceiver(const Options& options, const std::string& queue) : connection_(options) {
+    RabbitReceiver(const Options& options, const std::vector<std::string>& queues) : connection_(options) {
         amqp_basic_qos(connection_.get(), channel, 0, uint16_t(options.prefetch), 0);
         connection_.check("basic.qos");
-        amqp_basic_consume(connection_.get(), channel, amqp_cstring_bytes(queue.c_str()), amqp_empty_bytes, 0, 0, 0,
-                           amqp_empty_table);
-        connection_.check("basic.consume");
+        for (const std::string& queue : queues) {
+            amqp_basic_consume(connection_.get(), channel, amqp_cstring_bytes(queue.c_str()), amqp_empty_bytes, 0, 0, 0,
+                               amqp_empty_table);
+            connection_.check("basic.consume");
+        }
     }
 
     void receive(const Handler& handler) override {
@@ -160,8 +166,7 @@ public:
 
     std::unique_ptr<Sender> sender(uint64_t) override { return std::make_unique<RabbitSender>(options_); }
     std::unique_ptr<Receiver> receiver() override {
-        const std::vector<std::string> queues = options_.queues();
-        return std::make_unique<RabbitReceiver>(options_, queues[receivers_++ % queues.size()]);
+        return std::make_unique<RabbitReceiver>(options_, options_.queues_of(receivers_++));
     }
 
 private:

@@ -53,7 +53,7 @@ public:
     }
 
     // WAIT blocks its connection, so returning at the timeout would not let another send start sooner.
-    void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds) override {
+    void collect(std::vector<uint64_t>& acknowledged, std::chrono::microseconds) override {
         connection_.append({"WAIT", "1", "20000"});
         for (size_t i = 0; i < ids_.size(); ++i) connection_.reply();
         if (connection_.reply()->integer < 1) fail("WAIT reached no replica");

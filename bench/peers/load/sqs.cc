@@ -165,9 +165,9 @@ public:
         if (ids_.size() == batch_) flush();
     }
 
-    void collect(std::vector<uint64_t>& acknowledged, std::chrono::milliseconds timeout) override {
+    void collect(std::vector<uint64_t>& acknowledged, std::chrono::microseconds timeout) override {
         if (!ids_.empty()) flush();
-        if (poll(polls_.data(), polls_.size(), int(timeout.count())) <= 0) return;
+        if (!wait_for_any(polls_, timeout)) return;
         for (size_t i = 0; i < polls_.size(); ++i) {
             if (polls_[i].revents == 0) continue;
             if (batch_ == 1) member(connections_[i].response(), "MessageId");
@@ -200,7 +200,8 @@ private:
 class SqsReceiver : public Receiver {
 public:
     SqsReceiver(const Options& options, uint64_t port)
-        : members_(fmt::format(R"("MaxNumberOfMessages":{},"WaitTimeSeconds":1)", options.batch)),
+        : members_(
+              fmt::format(R"("MaxNumberOfMessages":{},"WaitTimeSeconds":1)", std::min<uint64_t>(options.prefetch, 10))),
           connection_(options, port) {}
 
     void receive(const Handler& handler) override {

@@ -21,6 +21,7 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
+constexpr uint64_t replicas = 3;
 constexpr uint64_t senders_max = 4;
 constexpr uint64_t unreceived_max = 2000;  // keeps senders from outrunning the receivers of a cycle
 constexpr auto stall_max = 30s;
@@ -63,11 +64,17 @@ struct Sample {
     double server_cpu_us = 0;
     double client_cpu_us = 0;
     std::optional<double> flushes;
+    double written_bytes = 0;
 };
 
 Sample take_sample(const Options& options, uint64_t messages) {
     Sample sample{Clock::now(), messages, 0, cpu_us(getpid()), disk_flushes(options.data)};
-    for (const uint64_t pid : options.pids) sample.server_cpu_us += cpu_us(pid_t(pid));
+    for (const uint64_t pid : options.pids) {
+        sample.server_cpu_us += cpu_us(pid_t(pid));
+        // The kernel counts `write_bytes`, and then `cancelled_write_bytes`: pages that were deleted before their write.
+        const std::string io = fmt::format("/proc/{}/io", pid);
+        sample.written_bytes += field_of(io, 12).value_or(0) - field_of(io, 14).value_or(0);
+    }
     return sample;
 }
 
@@ -77,6 +84,8 @@ void add_costs(Figures& figures, const Options& options, const Sample& first, co
     figures["rate"] = messages / microseconds(last.time - first.time) * 1e6;
     figures["client_cpu_us"] = (last.client_cpu_us - first.client_cpu_us) / messages;
     if (!options.pids.empty()) figures["server_cpu_us"] = (last.server_cpu_us - first.server_cpu_us) / messages;
+    const double written = last.written_bytes - first.written_bytes;
+    if (written > 0) figures["written"] = written / (messages * double(options.size * replicas));
     if (first.flushes && last.flushes) figures["flushes"] = (*last.flushes - *first.flushes) / messages;
 }
 
@@ -104,13 +113,17 @@ public:
         : options_(options),
           backend_(backend),
           count_(count),
-          copies_(options.queues().size()),
+          copies_(options.copies()),
+          steady_(options.workload == "steady"),
           body_(random_letters(options.size)) {}
     ~Load() { stop(); }
 
     std::atomic<uint64_t> acknowledged = 0;
     std::atomic<uint64_t> received = 0;
-    std::atomic<bool> measuring = false;  // whether latencies are recorded
+
+    // Latencies are recorded in between. A steady load goes by when a send was due, so that a stall at the end counts.
+    void start_measuring() { measured_from_ = Clock::now(); }
+    void stop_measuring() { measured_until_ = Clock::now(); }
 
     void start_receivers() {
         has_receivers_ = true;
@@ -130,10 +143,11 @@ public:
         }
     }
 
-    // Returns when all submitted messages are acknowledged.
+    // Returns when all submitted messages are acknowledged. The receivers then take the backlog, too.
     void stop_senders() {
         sending_ = false;
         senders_.clear();
+        backlog_ = 0;
     }
 
     void stop() {
@@ -178,6 +192,11 @@ public:
         std::ranges::sort(latencies_us_);
         figures["p50_us"] = latencies_us_[latencies_us_.size() / 2];
         figures["p99_us"] = latencies_us_[latencies_us_.size() * 99 / 100];
+        if (!steady_) return;
+        figures["p999_us"] = latencies_us_[latencies_us_.size() * 999 / 1000];
+        figures["max_us"] = latencies_us_.back();
+        figures["timed"] = double(latencies_us_.size());
+        figures.max_us_by_second = max_us_by_second_;
     }
 
 private:
@@ -192,8 +211,20 @@ private:
         });
     }
 
-    bool has_more_to_send() const { return sending_ && next_id_ < count_; }
-    bool receivers_lag() const { return has_receivers_ && next_id_ >= received / copies_ + unreceived_max; }
+    bool is_measured(Clock::time_point time) const {
+        return time >= measured_from_.load() && time < measured_until_.load();
+    }
+    bool has_more_to_send(Clock::time_point due) const {
+        return (sending_ || (steady_ && is_measured(due))) && next_id_ < count_;
+    }
+    bool receivers_lag() const { return has_receivers_ && !steady_ && next_id_ >= received / copies_ + unreceived_max; }
+
+    // Only the one sender of a steady load calls it.
+    void note_by_second(Clock::time_point due, double latency_us) {
+        const auto second = size_t((due - measured_from_.load()) / 1s);
+        if (second >= max_us_by_second_.size()) max_us_by_second_.resize(second + 1);
+        max_us_by_second_[second] = std::max(max_us_by_second_[second], latency_us);
+    }
 
     void send(Sender& sender, uint64_t window) {
         const Clock::duration gap = options_.rate > 0 ? Clock::duration(1s) * options_.batch / options_.rate : 0s;
@@ -202,31 +233,36 @@ private:
         std::vector<double> latencies_us;
         std::string body = body_;
         auto due = Clock::now(), progress = due;
-        while (!failed_ && (has_more_to_send() || !pending.empty())) {
-            while (has_more_to_send() && pending.size() + options_.batch <= window && !receivers_lag() &&
-                   Clock::now() >= due) {
-                due += gap;
+        while (!failed_ && (has_more_to_send(due) || !pending.empty())) {
+            const auto may_send = [&] {
+                return has_more_to_send(due) && pending.size() + options_.batch <= window && !receivers_lag();
+            };
+            while (may_send() && Clock::now() >= due) {
                 const uint64_t first = next_id_.fetch_add(options_.batch);
                 for (uint64_t id = first; id < std::min(first + options_.batch, count_); ++id) {
-                    const auto now = pending[id] = Clock::now();
+                    const auto now = Clock::now();
+                    pending[id] = steady_ ? due : now;
                     fmt::format_to(body.data(), "{:016x}{:016x}", id, now.time_since_epoch().count());
                     sender.submit(id, body);
                 }
+                due = acknowledged < options_.backlog ? Clock::now() : due + gap;  // the backlog comes at full speed
             }
             if (pending.empty()) {
                 progress = Clock::now();
                 std::this_thread::sleep_until(due > progress ? due : progress + 1ms);
                 continue;
             }
-            const auto until_due = std::chrono::floor<std::chrono::milliseconds>(due - Clock::now());
+            const auto until_due = std::chrono::ceil<std::chrono::microseconds>(due - Clock::now());
             ids.clear();
-            sender.collect(ids, options_.rate > 0 ? std::max(1ms, until_due) : 1000ms);
+            sender.collect(ids, options_.rate > 0 && may_send() ? std::max(1us, until_due) : 1s);
             const auto now = Clock::now();
             for (const uint64_t id : ids) {
                 const auto entry = pending.extract(id);
                 if (!entry) fail(fmt::format("message {} was acknowledged but is not in flight", id));
-                if (measuring && !has_receivers_) latencies_us.push_back(microseconds(now - entry.mapped()));
                 progress = now;
+                if (steady_ ? !is_measured(entry.mapped()) : has_receivers_ || !is_measured(now)) continue;
+                latencies_us.push_back(microseconds(now - entry.mapped()));
+                if (steady_) note_by_second(entry.mapped(), latencies_us.back());
             }
             acknowledged += ids.size();
             if (now > progress + stall_max) fail(fmt::format("{} sends were never acknowledged", pending.size()));
@@ -238,15 +274,19 @@ private:
         std::vector<uint64_t> ids;
         std::vector<double> latencies_us;
         const Receiver::Handler handler = [&](std::string_view body) {
-            const auto now = Clock::now().time_since_epoch();
+            const auto now = Clock::now();
             if (body.size() != body_.size() || !body.ends_with(std::string_view(body_).substr(2 * digits))) {
                 fail("a received body is damaged");
             }
             ids.push_back(number_at(body, 0) * copies_ + copy);
-            if (measuring) latencies_us.push_back(microseconds(now - Clock::duration(number_at(body, digits))));
+            const Clock::time_point sent{Clock::duration(number_at(body, digits))};
+            if (!steady_ && is_measured(now)) latencies_us.push_back(microseconds(now - sent));
             ++received;
         };
-        while (receiving_ && !failed_) receiver.receive(handler);
+        while (receiving_ && !failed_) {
+            const bool surplus = backlog_ == 0 || acknowledged > received + backlog_;
+            surplus ? receiver.receive(handler) : std::this_thread::sleep_for(5ms);
+        }
         receiver.finish();
         keep(ids, latencies_us);
     }
@@ -261,7 +301,12 @@ private:
     Backend& backend_;
     const uint64_t count_;
     const uint64_t copies_;  // of each message; the receivers know copy c of message m as m * copies_ + c
+    const bool steady_;
     const std::string body_;
+    std::atomic<uint64_t> backlog_ = options_.backlog;
+    std::atomic<Clock::time_point> measured_from_ = Clock::time_point::max();
+    std::atomic<Clock::time_point> measured_until_ = Clock::time_point::max();
+    std::vector<double> max_us_by_second_;
     bool has_receivers_ = false;
     std::atomic<uint64_t> next_id_ = 0;
     std::atomic<bool> sending_ = true;
@@ -285,38 +330,42 @@ void check_stored(Backend& backend, uint64_t expected) {
 }
 
 void run_timed(const Options& options, Backend& backend, Figures& figures) {
-    const bool cycle = options.workload == "cycle";
+    const bool receives = options.workload != "send";
     Load load(options, backend, UINT64_MAX);
-    const std::atomic<uint64_t>& completed = cycle ? load.received : load.acknowledged;
-    if (cycle) load.start_receivers();
+    const std::atomic<uint64_t>& completed = options.workload == "cycle" ? load.received : load.acknowledged;
+    if (receives) load.start_receivers();
     load.start_senders();
-    load.wait_for(completed, 1);
+    load.wait_for(completed, options.backlog + 1);
     std::this_thread::sleep_for(std::chrono::milliseconds(options.warmup_ms));
     const Sample first = take_sample(options, completed);
-    load.measuring = true;
+    load.start_measuring();
+    if (options.workload == "steady") fmt::print(stderr, "measuring\n");
     std::this_thread::sleep_for(std::chrono::milliseconds(options.measure_ms));
-    load.measuring = false;
+    load.stop_measuring();
     const Sample last = take_sample(options, completed);
+    if (options.workload == "steady") figures["waiting"] = double(load.acknowledged) - double(load.received);
     load.stop_senders();
-    const uint64_t copies = load.acknowledged * options.queues().size();
-    load.wait_for(completed, cycle ? copies : 0);
+    const uint64_t copies = load.acknowledged * options.copies();
+    load.wait_for(load.received, receives ? copies : 0);
     load.stop();
 
     load.check_errors();
     figures["messages"] = double(load.acknowledged);
     add_costs(figures, options, first, last);
     load.add_latencies(figures);
-    if (cycle) load.check_deliveries(copies, figures);
-    check_stored(backend, cycle ? 0 : copies);
-    // The latency of a system that skips part of the load would look better than it is.
-    if (figures["rate"] < 0.9 * double(options.rate)) fail("the system did not keep up with the rate");
+    if (receives) load.check_deliveries(copies, figures);
+    check_stored(backend, receives ? 0 : copies);
+    // The latency of a system that skips part of the load would look better than it is. A steady load skips none.
+    if (options.workload != "steady" && figures["rate"] < 0.9 * double(options.rate))
+        fail("the system did not keep up with the rate");
 }
 
 void run_counted(const Options& options, Backend& backend, Figures& figures) {
-    const bool drain = options.workload == "drain";
+    const bool receives = options.workload != "fill";
     Load load(options, backend, options.count);
-    const std::atomic<uint64_t>& completed = drain ? load.received : load.acknowledged;
-    drain ? load.start_receivers() : load.start_senders();
+    const std::atomic<uint64_t>& completed = receives ? load.received : load.acknowledged;
+    if (receives) load.start_receivers();
+    if (options.workload != "drain") load.start_senders();
     const Sample first = take_sample(options, 0);  // after the search for the leader
     load.wait_for(completed, options.count);
     const Sample last = take_sample(options, completed);
@@ -324,18 +373,18 @@ void run_counted(const Options& options, Backend& backend, Figures& figures) {
 
     load.check_errors();
     figures["messages"] = double(completed);
-    if (drain) load.check_deliveries(options.count, figures);
+    if (receives) load.check_deliveries(options.count, figures);
     add_costs(figures, options, first, last);
-    check_stored(backend, drain ? 0 : options.count);
+    check_stored(backend, receives ? 0 : options.count);
 }
 
 }  // namespace
 
 void run_workload(const Options& options, Backend& backend, Figures& figures) {
     if (options.workload != "drain") backend.create_queue();
-    if (options.workload == "fill" || options.workload == "drain") return run_counted(options, backend, figures);
-    run_timed(options, backend, figures);
-    backend.delete_queue();
+    const bool counted = options.workload == "fill" || options.workload == "drain" || options.workload == "flow";
+    (counted ? run_counted : run_timed)(options, backend, figures);
+    if (!options.keeps_queue) backend.delete_queue();
 }
 
 }  // namespace peers
