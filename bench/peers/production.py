@@ -82,7 +82,7 @@ def rebuild(load: LoadGenerator, cluster: Cluster, options: Record) -> Record:
 def workload(load: LoadGenerator, cluster: Cluster, row: Row, seconds: float, scale: Scale) -> Record:
     if row.workload == "steady":
         return steady(load, cluster, row, scale.tail_seconds)
-    options = {**row.options, "queue": QUEUE}
+    options: Record = {**row.options, "queue": QUEUE}
     if row.workload in ("send", "cycle"):
         result = load.run(cluster, row.workload, options | {"measure-ms": round(seconds * 1000)}, row.sqs)
         if row.round_trip_us is not None and isinstance(cluster, Quern) and cluster.queue(QUEUE).get("leader") != 1:
@@ -106,6 +106,7 @@ def run(load: LoadGenerator, template: Cluster, row: Row, seconds: float, scale:
             cluster.lead(1)
         result |= settle([cluster])
         try:
-            return result | workload(load, cluster, row, seconds, scale)
+            result |= workload(load, cluster, row, seconds, scale)
         except (Failure, subprocess.TimeoutExpired) as error:
-            return result | {"error": str(error)[-400:]}
+            result["error"] = str(error)[-400:]
+    return result

@@ -7,6 +7,9 @@ from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round,
 BUSY_IDLE_CORES = 0.1
 COSTS = {"server_cpu_us": "Server CPU", "p50_us": "p50", "p99_us": "p99"}
 BUSY_BACKGROUND_CORES = 0.4  # well above the error of a sample that counts timer ticks
+TAILS = {"p50_us": "p50", "p99_us": "p99", "p999_us": "p99.9", "max_us": "Maximum"}
+STALLS_SHOWN = 5
+SNAPSHOT_S = 3  # a snapshot's file gets its name at the end, so it may explain a stall this much earlier
 LARGE_LINES = {
     "fill_rate": "Fill, messages/s",
     "memory_per_message": "Memory per message on a node, bytes",
@@ -67,10 +70,10 @@ def comparison(records: list[Record]) -> list[str]:
     names = systems(records)
     builds = [name for name in names if name not in TITLES]
 
-    def cost_lines(figure: str, text: Callable[[float], str]) -> list[list[str]]:
-        spreads = [[spread(by_round(records, figure, row=row.name, system=name)) for name in names] for row in rows]
-        return [[row.title.split(", p50")[0], *(text(one.median) if one else "" for one in line)]
-                for row, line in zip(rows, spreads) if any(line)]
+    def cost_lines(figure: str, text: Callable[[float], str], shown: list[Row] = rows) -> list[list[str]]:
+        spreads = [[spread(by_round(records, figure, row=row.name, system=name)) for name in names] for row in shown]
+        return [[row.title.split(", p50")[0].split(", p99.9")[0], *(text(one.median) if one else "" for one in line)]
+                for row, line in zip(shown, spreads) if any(line)]
 
     def against(row: Row, build: str) -> list[str]:
         ours, theirs = (select(records, row=row.name, system=name) for name in ("quern", build))
@@ -91,6 +94,9 @@ def comparison(records: list[Record]) -> list[str]:
             + table("Latency, p50, ms", head, cost_lines("p50_us", milliseconds))
             + table("Latency, p99, ms", head, cost_lines("p99_us", milliseconds))
             + table("Disk flushes per message", head, cost_lines("flushes", lambda value: f"{value:.3f}"))
+            # Runs of a few seconds miss the writes that come in large steps.
+            + table("Bytes that a replica writes per byte of a body", head,
+                    cost_lines("written", number_text, [row for row in rows if row.workload == "steady"]))
             + table("Load generator's CPU per message, µs", head, cost_lines("client_cpu_us", number_text))
             + table("Rows relative to their baselines", ["Rows", "Result", *COSTS.values()],
                     [against_baseline(row, name) for row in rows if row.baseline
@@ -99,6 +105,59 @@ def comparison(records: list[Record]) -> list[str]:
                     ["Workload", *(f"{what} / {build}" for build in builds for what in ("Speed", *COSTS.values()))],
                     [[row.title, *(text for build in builds for text in against(row, build))]
                      for row in rows if builds]))
+
+
+def milliseconds_cell(values: dict[int, float]) -> str:
+    return cell(spread({number: value / 1000 for number, value in values.items()}))
+
+
+def worst_seconds(run: Record) -> str:
+    """The seconds in which the slowest sends were due, and what else went on then."""
+    def note(second: int, latency_us: float) -> str:
+        end = second + 1 + latency_us / 1e6
+        events = {"backup": "backup_s" in run and second <= run["backup_s"][1] and run["backup_s"][0] < end,
+                  "snapshot": any(second <= time < end + SNAPSHOT_S for time in run.get("snapshots_s", []))}
+        during = ", ".join(name for name, happened in events.items() if happened)
+        return f"{number_text(latency_us / 1000)} ms at {second} s" + (f" ({during})" if during else "")
+
+    maxima: list[float] = run["max_us_by_second"]
+    worst = sorted(enumerate(maxima), key=lambda pair: -pair[1])[:STALLS_SHOWN]
+    return "; ".join(note(*pair) for pair in worst)
+
+
+def tails(records: list[Record]) -> list[str]:
+    rows = [row for row in ROWS if row.workload == "steady"]
+    lines, runs = [], []
+    rabbitmq = select(records, row=rows[0].name, system="rabbitmq")
+    for row in rows:
+        for name in systems(select(records, row=row.name)):
+            ours, title = select(records, row=row.name, system=name), TITLES.get(name, name) + " over SQS" * row.sqs
+            lines.append([title + failures(ours), *(milliseconds_cell(by_round(ours, figure)) for figure in TAILS)])
+            if rabbitmq and name != "rabbitmq":
+                lines.append([f"{title} / RabbitMQ", *ratio_cells(ours, rabbitmq, TAILS)])
+            runs += [[f"{title}, round {run['round']}", f"{run['timed']:,.0f}", f"{run['waiting']:,.0f}",
+                      str(len(run["snapshots_s"])) if "snapshots_s" in run else "",
+                      "{:,} messages, from {} to {} s".format(run["backup"]["messages"], *run["backup_s"])
+                      if "backup" in run else "", worst_seconds(run)] for run in ours if "error" not in run]
+    return (table("Send latency at a fixed rate, from when each send was due, ms", ["System", *TAILS.values()], lines)
+            + table("What these runs went through", ["Run", "Sends timed", "Messages waiting at the end",
+                                                     "Snapshots on all nodes", "Backup", "Worst seconds"], runs))
+
+
+def distances(records: list[Record]) -> list[str]:
+    def added(figure: str, row: Row, name: str) -> dict[int, float]:
+        far, near = (by_round(records, figure, row=one, system=name) for one in (row.name, row.baseline))
+        return {number: far[number] - near[number] for number in far if number in near}
+
+    def line(row: Row, name: str) -> list[str]:
+        trips = ratios(added("p50_us", row, name), added("round_trip_us", row, name))
+        return [f"{TITLES.get(name, name)}, {row.name}",
+                *(milliseconds_cell(by_round(records, "round_trip_us", row=one, system=name))
+                  for one in (row.baseline, row.name)), cell(spread(trips)) if row.figure == "p50_us" else ""]
+
+    return table("The delay line", ["Row", "Round trip without delay, ms", "With it, ms", "Round trips per send"],
+                 [line(row, name) for row in ROWS if row.round_trip_us
+                  for name in systems(select(records, row=row.name))])
 
 
 def backlog(records: list[Record]) -> list[str]:
@@ -165,4 +224,5 @@ def notes(records: list[Record]) -> list[str]:
 
 
 def markdown(records: list[Record]) -> str:
-    return "\n\n".join(notes(records) + comparison(records) + backlog(records) + large(records)) + "\n"
+    parts = notes, comparison, tails, distances, backlog, large
+    return "\n\n".join(text for part in parts for text in part(records)) + "\n"

@@ -93,6 +93,41 @@ class Report(Command):
         self.assertIn("is back, s | not within 120 |", self.report([run | {"disk_came_back": False}]))
         self.assertIn("is back, s | 120 |", self.report([run | {"disk_came_back": True}]))
 
+    def test_tails_are_relative_to_rabbitmq_and_stalls_are_matched_with_events(self):
+        def run(row, system, scale, **more):
+            latencies = {"p50_us": 1000, "p99_us": 4000, "p999_us": 10000, "max_us": 80000}
+            return {"row": row, "system": system, "round": 1, "timed": 30000, "waiting": 999, "max_us_by_second": [7],
+                    **{name: value * scale for name, value in latencies.items()}, **more}
+
+        seconds = [2000] * 30
+        seconds[3], seconds[11], seconds[16], seconds[25] = 9000, 30000, 40000, 20000
+        text = self.report([run("tail", "rabbitmq", 1), run("tail", "quern", 0.25), run(
+            "sqs-tail", "quern", 0.5, max_us_by_second=seconds, snapshots_s=[12.4, 12.4, 24.8], backup_s=[15.0, 17.5],
+            backup={"messages": 1234})])
+        self.assertIn("| Quern over SQS | 0.50 | 2.00 | 5.00 | 40.0 |", text)
+        self.assertIn("| Quern over SQS / RabbitMQ | 0.50 | 0.50 | 0.50 | 0.50 |", text)
+        self.assertIn("p99.9 | 10.0 ms | **2.50 ms** | 4.00 |", text)
+        self.assertIn("| 30,000 | 999 | 3 | 1,234 messages, from 15.0 to 17.5 s | 40.0 ms at 16 s (backup); "
+                      "30.0 ms at 11 s (snapshot); 20.0 ms at 25 s; 9.00 ms at 3 s; 2.00 ms at 0 s |", text)
+
+    def test_a_failed_tail_run_has_no_figures(self):
+        text = self.report(runs("tail", "p999_us", quern=["the backup exited with 1"]), status=1)
+        self.assertIn("| Quern **1 of 1 failed** |  |  |  |  |", text)
+        self.assertNotIn("went through", text)
+
+    def test_added_latency_is_counted_in_measured_round_trips(self):
+        (near,), (far,) = runs("near-send-1", "p50_us", quern=[500]), runs("zones-send-1", "p50_us", quern=[4900])
+        text = self.report([near | {"round_trip_us": 100}, far | {"round_trip_us": 2300}])
+        self.assertIn("| Quern, zones-send-1 | 0.10 | 2.30 | 2.00 |", text)
+
+    def test_a_faster_rebuild_and_fewer_written_bytes_lead(self):
+        text = self.report(runs("near-rebuild", "mib_rate", quern=[400])
+                           + runs("zones-rebuild", "mib_rate", rabbitmq=[100], quern=[300])
+                           + runs("written-backlog", "written", rabbitmq=[2], quern=[3]))
+        self.assertIn("MiB/s | 100 | **300** | 3.00 |", text)
+        self.assertIn("| Quern, zones-rebuild / near-rebuild | 0.75 |", text)
+        self.assertIn("of a backlog | **2.00** | 3.00 | 0.67, **behind** |", text)
+
     def test_bars_are_proportional_to_medians(self):
         self.report(runs("cycle", "rate", nats=[100, 200, 900], redis=["down"], quern=[600]), status=1)
         panel, = ElementTree.parse(self.folder / "chart.svg").findall("{*}g")
@@ -120,6 +155,13 @@ class Options(Command):
     def test_a_row_brings_its_baseline(self):
         self.assertEqual([row.name for row in rows.with_baselines(["fifo", "cycle"])], ["cycle", "short-queue", "fifo"])
 
+    def test_namespaces_are_refused_without_root(self):
+        as_user = "import os, runpy; os.geteuid = lambda: 1000; runpy.run_path('run', None, '__main__')"
+        done = subprocess.run([sys.executable, "-Bc", as_user, "--rows", "near-cycle"], cwd=PEERS, text=True,
+                              capture_output=True, timeout=120)
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn("network namespaces need root", done.stderr)
+
     def test_mistakes_are_refused_before_anything_is_installed(self):
         for name in "quern", "quernd", "results.jsonl":
             (self.folder / name).touch(mode=0o700)
@@ -128,6 +170,7 @@ class Options(Command):
             ("--rows send-2", "'send-2' is not one of"), ("--systems quern,kafka", "'kafka' is not one of"),
             ("--systems nats --rows sqs-send", "only Quern has"), ("--also old", "NAME=FOLDER"),
             ("--systems nats --rows tls,idle", "only Quern has"),
+            ("--systems nats --rows tail", "only Quern and RabbitMQ have"), ("--mib 0", "from 1 to"),
             ("--also old=@/none", "no program"), ("--also redis=@", "a name of its own"),
             ("--also a=@ --also a=@", "a name of its own"), ("--build @", "no program"), ("--rabbitmq @", "no program"),
             ("--out @", "already has results"), ("backlog --counts 10,x", "whole number"),
