@@ -109,4 +109,6 @@ def run(load: LoadGenerator, template: Cluster, row: Row, seconds: float, scale:
             result |= workload(load, cluster, row, seconds, scale)
         except (Failure, subprocess.TimeoutExpired) as error:
             result["error"] = str(error)[-400:]
+        if result.get("missing") and isinstance(cluster, Quern):
+            result["queue"] = cluster.queue(QUEUE)  # tells lost messages from those that wait for a lease to expire
     return result

@@ -78,7 +78,8 @@ ROWS += [row._replace(production=True) for row in [
         sqs=True),
     Row("cycle-64k", "Cycle of 64 KiB messages, messages/s", "rate", "cycle", LARGE_BODIES),
     Row("sqs-cycle-64k", "SQS cycle of 64 KiB messages, messages/s", "rate", "cycle", LARGE_BODIES, sqs=True),
-    Row("queues", "Cycle over 1,000 queues, messages/s", "rate", "cycle", {"in-flight": 256, "queues": 1000}),
+    Row("queues", "Cycle over 1,000 queues, messages/s", "rate", "cycle",
+        {"in-flight": 256, "queues": 1000, "warmup-ms": 3000}),
     Row("written-flow", "Bytes written per byte of a flowing queue", "written", "flow", {"size": 1024}),
     Row("written-backlog", "Bytes written per byte of a backlog", "written", "fill", {"size": 1024}),
     *(one for row in SPREAD_OUT for one in (

@@ -19,7 +19,8 @@ from node_files import Table, certify, node_config, write_secret
 NODES = range(3)
 PATIENCE_S = 300
 PORT_RANGE = range(24000, 32000)  # below the range of outgoing connections
-PORTS = itertools.cycle(PORT_RANGE)
+# Benchmarks that run at the same time start at different ports.
+PORTS = itertools.islice(itertools.cycle(PORT_RANGE), secrets.randbelow(len(PORT_RANGE)), None)
 AnyCluster = TypeVar("AnyCluster", bound="Cluster")
 
 
