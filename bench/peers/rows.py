@@ -64,7 +64,7 @@ ROWS += [Row(f"fan-out-{count}", f"Deliveries/s to {count} subscribed queues", "
 ROWS += [Row(f"publish-{count}", f"Publish latency, {count} subscribers, 1 in flight, p50", "p50_us", "send",
              {"in-flight": 1, "subscribers": count}, baseline="send-1") for count in SUBSCRIBERS]
 
-STEADY = {"rate": 1000, "backlog": 100_000, "prefetch": 10}
+STEADY = {"rate": 1000, "backlog": 100_000, "prefetch": 10, "warmup-ms": 5000}  # the fill must not show in the tail
 LARGE_BODIES = {"size": 65536, "in-flight": 32, "prefetch": 10}
 SPREAD_OUT = [
     Row("send-1", "send latency, 1 in flight, p50", "p50_us", "send", {"in-flight": 1}),

@@ -53,7 +53,7 @@ class Load(unittest.TestCase):
 
     def tiny_run(self, name, **options):
         row = next(row for row in rows.ROWS if row.name == name)
-        row = row._replace(options=row.options | options)
+        row = row._replace(options=row.options | {"warmup-ms": 200} | options)
         run, = measure.compare(self.load, [self.cluster], [row], 1, 2, production.Scale(tail_seconds=2, mib=2))
         self.assertNotIn("error", run)
         self.assertGreater(run[row.figure], 0)
