@@ -46,6 +46,7 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(body_reads_at_once, 1, "Concurrent body reads of one request"),
     QUERN_LIMIT(body_run_bytes, 256, "Bytes of adjacent stored bodies that share one read"),
     QUERN_LIMIT(carry_step_bytes, 1, "Body bytes copied out of the log in one step"),
+    QUERN_LIMIT(unsynced_bytes_max, 16384, "Bytes written to a body segment or snapshot file between two syncs"),
     QUERN_LIMIT(rewrite_step_bytes, 1024, "Bytes of a body segment compacted in one step"),
     QUERN_LIMIT(rewrite_step_records, 1, "Records of a body segment compacted in one step"),
     QUERN_LIMIT(rewrite_patience, 1, "Wait for consumers to drain a body segment before compacting it"),

@@ -22,6 +22,7 @@ struct Tuning {
     size_t body_reads_at_once = 8;                      // of one request
     size_t body_run_bytes = 128 * 1024;                 // of neighbouring stored bodies that share one read
     size_t carry_step_bytes = 1024 * 1024;              // of bodies that are copied out of the log
+    size_t unsynced_bytes_max = 2u << 20;               // of bodies or a snapshot; WAL writes wait behind their sync
     size_t rewrite_step_bytes = 1024 * 1024;            // of a body segment that is mostly garbage
     size_t rewrite_step_records = 4096;                 // the same, alive or not; a megabyte holds 20,000 tiny ones
     Duration rewrite_patience = Duration::seconds(2);   // for consumers to empty such a segment further
@@ -88,9 +89,9 @@ struct Tuning {
     size_t leader_moves_forgotten_after = 16;            // such waits
 
     // Snapshots.
-    size_t written_chunk_bytes = 1u << 20;
-    size_t bodies_carried_at_once = 8192;   // and then synced
-    size_t bodies_dropped_per_turn = 4096;  // after a snapshot, of those that died while it was written
+    size_t written_chunk_bytes = 256u << 10;  // each is encoded in one turn
+    size_t bodies_carried_at_once = 8192;     // and then synced
+    size_t bodies_dropped_per_turn = 4096;    // after a snapshot, of those that died while it was written
     Duration snapshot_retry_pause = Duration::milliseconds(500);  // after one that failed
     size_t catalogue_chunk_bytes = 1u << 20;
     size_t earlier_terms_kept = limits::earlier_terms_max;  // see raft::SnapshotMeta

@@ -5,6 +5,7 @@
 
 #include "system/base/checksum.h"
 #include "system/base/planted/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/storage/file_remove.h"
 #include "system/storage/snapshot_format.h"
 
@@ -99,9 +100,16 @@ private:
         file_->write_at(at, std::exchange(outgoing_, {}), [this](Result<void> done) { on_written(std::move(done)); });
     }
     void on_written(Result<void> done) {
-        if (!done || !last_) return complete(std::move(done));
+        if (!done) return complete(std::move(done));
+        if (!last_) return sync_part();
         if (PLANTED(snapshot_not_synced)) return on_synced({});
         file_->sync([this](Result<void> synced) { on_synced(std::move(synced)); });
+    }
+    // Writes of the WAL wait behind a sync, so each covers little.
+    void sync_part() {
+        if (at_ - synced_bytes_ < env_.tuning.unsynced_bytes_max) return complete({});
+        synced_bytes_ = at_;
+        file_->sync([this](Result<void> synced) { complete(std::move(synced)); });
     }
     void on_synced(Result<void> done) {
         if (!done) return complete(std::move(done));
@@ -136,6 +144,7 @@ private:
     BufferChain outgoing_;
     bool last_ = false;
     uint64_t at_ = 0;
+    uint64_t synced_bytes_ = 0;
     uint32_t chunks_ = 0;
     uint64_t chain_ = 0;
     Callback<void(Result<void>)> done_;

@@ -6,6 +6,11 @@
 
 namespace quern::storage {
 
+namespace {
+// Indexing a body takes about as long as copying so many bytes, and a step of tiny bodies must not hold up the loop.
+constexpr uint64_t carried_body_cost_bytes = 1024;
+}  // namespace
+
 class BodyStore::CarryOver : public std::enable_shared_from_this<CarryOver> {
 public:
     CarryOver(BodyStore& store, GroupId group, std::vector<BodyRef> live, Callback<void(Result<void>)> done)
@@ -24,7 +29,7 @@ public:
             // Another write of it is under way, but may fail.
             if (const Buffer* bytes = bodies_.unwritten(body)) {
                 items_.push_back({body, *bytes});
-                bytes_ += bytes->size();
+                bytes_ += bytes->size() + carried_body_cost_bytes;
                 ++next_;
                 continue;
             }
@@ -79,6 +84,7 @@ private:
             return;
         }
         items_.push_back({body, payload_.slice(body.offset_bytes, body.size_bytes)});
+        bytes_ += carried_body_cost_bytes;
     }
     void note(LogIndex index, ErrorCode code) {
         if (!error_) return;
@@ -89,8 +95,6 @@ private:
             error_ = done;
             return finish();
         }
-        // Writes of the log wait behind a sync, so each covers little. If one fails, so does the last.
-        if (++steps_ % 2 == 0) bodies_.sync([](const Result<void>&) {});
         step();
     }
     void finish() {
@@ -105,11 +109,10 @@ private:
     GroupBodies& bodies_;
     std::vector<BodyRef> live_;
     size_t next_ = 0;
-    size_t steps_ = 0;
     LogIndex payload_index_;  // of payload_; 0: none
     Buffer payload_;
     std::vector<GroupBodies::Item> items_;
-    uint64_t bytes_ = 0;  // of the entries that items_ lie in
+    uint64_t bytes_ = 0;  // of the entries that items_ lie in, and the cost of each item
     Result<void> error_;
     Callback<void(Result<void>)> done_;
 };

@@ -115,6 +115,9 @@ void GroupBodies::push(Job job) {
 void GroupBodies::run_next() {
     if (busy_ || jobs_.empty()) return;
     busy_ = true;
+    if (unsynced_bytes_ >= env_.tuning.unsynced_bytes_max && !jobs_.front().items.empty()) {
+        jobs_.emplace_front().is_sync = true;  // if it fails, so do all later jobs
+    }
     const Job& job = jobs_.front();
     if (failed_) return give_up(Error(ErrorCode::io_failed, "an earlier write or sync failed"));
     if (job.is_sync) return sync_next();
@@ -209,6 +212,7 @@ void GroupBodies::write_job() {
 void GroupBodies::on_written(const std::vector<uint32_t>& units, uint64_t bytes, Result<void> done) {
     if (!done) return give_up(done.error());
     const Job& job = jobs_.front();
+    unsynced_bytes_ += bytes;
     if (current_ != 0) {
         Segment& current = segments_.at(current_);
         current.bytes += bytes;
@@ -241,6 +245,7 @@ void GroupBodies::settle_item(const Job& job, const Item& item, uint32_t unit) {
 }
 
 void GroupBodies::sync_next() {
+    unsynced_bytes_ = 0;
     for (auto& [number, segment] : segments_) {
         if (!segment.dirty) continue;
         segment.dirty = false;

@@ -1,6 +1,7 @@
 // The stored bodies of one group: appended to segment files, found through an index in memory.
 //
 // Appends and syncs run one after another in the order of the calls. A body can be read as soon as append() was called.
+// A long run of appends is synced along the way, since writes of the WAL wait behind a sync.
 // Segments without live bodies are removed; those that are mostly garbage are rewritten when BodyStore says so, unless
 // consumers are still emptying them.
 #pragma once
@@ -174,6 +175,7 @@ private:
     uint32_t current_ = 0;  // 0: none
     std::deque<Job> jobs_;
     bool busy_ = false;
+    uint64_t unsynced_bytes_ = 0;  // written since the last sync began
     bool folder_dirty_ = false;
     bool copies_unsynced_ = false;  // a start has preferred copies that a killed process may have left unsynced
     bool failed_ = false;           // for good: nobody knows what is durable, so no job succeeds and no segment goes

@@ -65,6 +65,21 @@ struct StoredBacklog : ::testing::Test {
     const ReadCount& reads() const { return *world.disk.reads; }
 };
 
+// A write of the WAL would wait behind one large sync.
+TEST_F(StoredBacklog, a_long_run_of_appends_is_synced_along_the_way) {
+    world.tuning.unsynced_bytes_max = 10 * body_record_bytes(size_bytes);
+    for (uint64_t i = count; i < count + 100; ++i) {
+        node->store_body(GroupId(1), ref(i), Buffer::copy_of(content(i)), [](const Result<void>&) {});
+    }
+    world.run();
+    node.reset();
+    world.forget();
+    world.disk.crash_losing_all();
+    node = world.open().value();
+    EXPECT_TRUE(node->stores_body(GroupId(1), ref(count + 89)));
+    EXPECT_FALSE(node->stores_body(GroupId(1), ref(count + 99)));
+}
+
 TEST_F(StoredBacklog, neighbours_share_reads_also_across_the_end_of_a_segment) {
     EXPECT_TRUE(read(500, 1500).empty());
     EXPECT_EQ(reads().calls, 8u);
@@ -124,9 +139,24 @@ TEST_F(StoredBacklog, is_compacted_without_a_wait_on_a_full_disk) {
     EXPECT_EQ(rewrites(), 1u);
 }
 
+// Each write is prepared in one turn of the loop, and indexed in another.
+TEST_F(StoredBacklog, of_tiny_bodies_is_carried_over_in_steps_of_about_a_thousand) {
+    constexpr uint32_t bodies = 8'000;
+    ASSERT_TRUE(world.commit(*node, {create_group(2), entries(2, 1, 1, {std::string(bodies, 'x')})}));
+    std::vector<BodyRef> live;
+    for (uint32_t i = 0; i < bodies; ++i) live.push_back({LogIndex(1), i, 1});
+    bool done = false;
+    node->carry_over(GroupId(2), live, [&](const Result<void>& carried) { done = carried.has_value(); });
+    EXPECT_TRUE(node->stores_body(GroupId(2), live[0]));
+    EXPECT_FALSE(node->stores_body(GroupId(2), live[1'100]));
+    world.run();
+    EXPECT_TRUE(done && node->stores_body(GroupId(2), live.back()));
+}
+
 // Writes of the log wait behind a sync, so it must not cover a whole segment.
 TEST_F(StoredBacklog, is_synced_in_small_pieces_while_it_is_carried_over) {
     world.tuning.carry_step_bytes = size_bytes;
+    world.tuning.unsynced_bytes_max = size_t{2} * size_bytes;
     std::vector<BodyRef> live;
     ASSERT_TRUE(world.commit(*node, {create_group(2)}));
     for (uint64_t i = 0; i < 50; ++i) {

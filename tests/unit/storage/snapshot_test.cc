@@ -80,6 +80,17 @@ struct Snapshot : ::testing::Test {
     }
 };
 
+// A write of the WAL would wait behind one large sync.
+TEST_F(Snapshot, a_large_one_is_synced_in_parts) {
+    world.tuning.unsynced_bytes_max = 2'500;
+    const std::string chunk(1'000, 'x');
+    auto writer = node->write_snapshot(GroupId(1), LogIndex(3));
+    for (int i = 0; i < 3; ++i) ASSERT_EQ(append(*writer, chunk), ErrorCode::ok);
+    world.disk.fail_next_sync = true;
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(append(*writer, chunk), ErrorCode::ok);
+    EXPECT_EQ(append(*writer, chunk), ErrorCode::io_failed);
+}
+
 TEST_F(Snapshot, is_read_back_in_chunks_also_after_power_loss) {
     EXPECT_EQ(read(), "not_found");
     take(2, {"one", std::string(5000, 'x'), "three"});
