@@ -101,6 +101,9 @@ struct Tuning {
     size_t bodies_per_chunk = 1024;
     // A chunk must fit into a frame between nodes. A single body may be larger than this.
     size_t body_bytes_per_chunk = 4u << 20;
+    size_t chunks_at_once = 16;                 // in flight, of one snapshot or one group's repair of bodies
+    size_t pipelined_chunk_bytes = 512u << 10;  // bounds state and bodies further if several chunks may be in flight
+    Duration chunk_queue_target = Duration::milliseconds(4);  // see ChunkWindow
     size_t body_lists_per_turn = 16;  // of `bodies_per_chunk` each; they may all be empty bodies
     size_t rests_per_chunk = 3;       // a copy for a newcomer rests so many times as long as a chunk took
     Duration chunk_rest_max = Duration::seconds(1);

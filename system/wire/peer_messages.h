@@ -260,7 +260,8 @@ Encoded encode(const QueryReply& reply);
 Result<Query> decode_query(const Frame& frame);
 Result<QueryReply> decode_query_reply(const Frame& frame);
 
-// Snapshot transfer: offer → reply(accepted) → chunks, each answered → reply(done).
+// Snapshot transfer: offer → reply(accepted) → chunks, each answered → reply(done). The last chunk leaves when all
+// others have been answered.
 struct SnapshotOffer {
     GroupId group;
     Uuid incarnation;
@@ -282,6 +283,7 @@ struct SnapshotChunk {
     Buffer bytes;
     // Bodies that the sender is about to send. The receiver answers which of them it wants.
     std::vector<BodyRef> named{};
+    uint64_t attempt = 0;  // from the reply to the offer; 0 from earlier versions
 };
 struct SnapshotReply {
     GroupId group;
@@ -291,6 +293,8 @@ struct SnapshotReply {
     bool done = false;              // installed and durable
     bool has_bodies = false;        // the receiver stores bodies of the group, so the sender should name them first
     std::vector<BodyRef> wanted{};  // those of SnapshotChunk::named that it lacks, in their order
+    uint32_t chunks_max = 0;        // that may be in flight; 0 from earlier versions, which take one at a time
+    uint64_t attempt = 0;           // tells this transfer from earlier ones, whose chunks may still be on their way
 };
 Encoded encode(const SnapshotOffer& message);
 Encoded encode(const SnapshotChunk& message);

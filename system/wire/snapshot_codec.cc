@@ -61,7 +61,7 @@ Encoded encode(const SnapshotChunk& message) {
     const auto absent = make_bodies(builder, message.absent);
     const auto named = make_bodies(builder, message.named);
     const auto root = fb::CreateSnapshotChunk(builder, message.group.value, message.snapshot_index.value,
-                                              message.ordinal, message.last, bodies, absent, named);
+                                              message.ordinal, message.last, bodies, absent, named, message.attempt);
     return {finish(builder, root, snapshot_chunk_identifier), BufferChain(message.bytes)};
 }
 
@@ -75,6 +75,7 @@ Result<SnapshotChunk> decode_snapshot_chunk(const Frame& frame) {
     chunk.snapshot_index = LogIndex(from.snapshot_index());
     chunk.ordinal = from.ordinal();
     chunk.last = from.last();
+    chunk.attempt = from.attempt();
     chunk.bytes = frame.attachments();
     chunk.bodies = read_bodies(reader, from.bodies());
     chunk.absent = read_bodies(reader, from.absent());
@@ -89,9 +90,9 @@ Result<SnapshotChunk> decode_snapshot_chunk(const Frame& frame) {
 Encoded encode(const SnapshotReply& message) {
     FlatBufferBuilder builder(128);
     const auto wanted = make_bodies(builder, message.wanted);
-    const auto root =
-        fb::CreateSnapshotReply(builder, message.group.value, message.snapshot_index.value, message.ordinal,
-                                message.accepted, message.done, message.has_bodies, wanted);
+    const auto root = fb::CreateSnapshotReply(builder, message.group.value, message.snapshot_index.value,
+                                              message.ordinal, message.accepted, message.done, message.has_bodies,
+                                              wanted, message.chunks_max, message.attempt);
     return {finish(builder, root, snapshot_reply_identifier), {}};
 }
 
@@ -106,6 +107,8 @@ Result<SnapshotReply> decode_snapshot_reply(const Frame& frame) {
     reply.accepted = from.accepted();
     reply.done = from.done();
     reply.has_bodies = from.has_bodies();
+    reply.chunks_max = from.chunks_max();
+    reply.attempt = from.attempt();
     Reader reader(frame.head_bytes);
     reply.wanted = read_bodies(reader, from.wanted());
     if (!reader.ok()) return reader.failure();

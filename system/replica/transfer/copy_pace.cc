@@ -7,12 +7,16 @@
 
 namespace quern::replica {
 
-void CopyPace::chunk_done(LogIndex index, bool is_repetition, Callback<void()> next) {
+void CopyPace::chunk_done(const Chunk& chunk, Callback<void()> next) {
     const Instant now = env_.clock.now();
-    const Duration took = now - std::exchange(began_, now);
     // A copy ends only if one attempt fits between two cuts of the log.
-    const bool behind = is_repetition || group_.status().first > index.next();
-    if (behind || !is_planned_move() || PLANTED(move_never_rests)) return next();
+    const bool behind = chunk.is_repetition || group_.status().first > chunk.index.next();
+    if (behind || !is_planned_move() || PLANTED(move_never_rests)) {
+        began_ = now;
+        return next();
+    }
+    if (chunk.others_in_flight) return;
+    const Duration took = now - began_;
     began_ = now + std::min(took * static_cast<int64_t>(env_.tuning.rests_per_chunk), env_.tuning.chunk_rest_max);
     rest_.start(began_, std::move(next));
 }

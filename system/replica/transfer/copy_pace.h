@@ -1,5 +1,6 @@
-// Lets a copy for a newcomer rest after each chunk, for a multiple of what the chunk took. So it yields by itself when
-// disks or links are busy. It does not rest if the group could not spare another voter, or if the copy falls behind.
+// Lets a copy for a newcomer rest after each window of chunks, for a multiple of what they took. So it yields by itself
+// when disks or links are busy. It does not rest if the group could not spare another voter, or if the copy falls
+// behind.
 #pragma once
 
 #include "system/replica/group/group_replica.h"
@@ -12,8 +13,14 @@ public:
     CopyPace(Env& env, const GroupReplica& group, NodeId peer)
         : env_(env), group_(group), peer_(peer), began_(env.clock.now()), rest_(env.timers) {}
 
-    // Notes that a chunk of the snapshot at `index` is done. Runs `next` after the rest, or at once if there is none.
-    void chunk_done(LogIndex index, bool is_repetition, Callback<void()> next);
+    struct Chunk {
+        LogIndex index;  // of the snapshot
+        bool is_repetition = false;
+        bool others_in_flight = false;
+    };
+    // Notes that a chunk is done. Runs `next` after the rest, or at once if there is none. A rest begins only when no
+    // other chunk is in flight; until then `next` is dropped.
+    void chunk_done(const Chunk& chunk, Callback<void()> next);
 
 private:
     bool is_planned_move() const;
@@ -21,7 +28,7 @@ private:
     Env& env_;
     const GroupReplica& group_;
     NodeId peer_;
-    Instant began_;  // the present chunk
+    Instant began_;  // the present chunks
     OwnedTimer rest_;
 };
 

@@ -81,7 +81,7 @@ void SnapshotExchange::offer(storage::NodeStorage& storage, GroupReplica* group,
         return answer(reply);
     }
     paused_until_.erase(offer.group);
-    receiver = std::make_unique<SnapshotReceiver>(storage, *group, offer);
+    receiver = std::make_unique<SnapshotReceiver>(env_, storage, *group, offer);
     group->snapshot_arrives();
     receiver->start(std::move(answer));
 }

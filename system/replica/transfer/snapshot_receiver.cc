@@ -4,12 +4,18 @@
 #include <utility>
 
 #include "system/base/planted/planted_bug.h"
+#include "system/base/tuning.h"
 #include "system/replica/group/local_snapshot.h"
 
 namespace quern::replica {
 
-SnapshotReceiver::SnapshotReceiver(storage::NodeStorage& storage, GroupReplica& group, const wire::SnapshotOffer& offer)
-    : storage_(storage), group_(group), offer_(offer) {}
+SnapshotReceiver::SnapshotReceiver(Env& env, storage::NodeStorage& storage, GroupReplica& group,
+                                   const wire::SnapshotOffer& offer)
+    : storage_(storage),
+      group_(group),
+      offer_(offer),
+      chunks_max_(env.tuning.chunks_at_once),
+      attempt_(env.entropy.next() | 1) {}
 
 void SnapshotReceiver::start(Done done) {
     QUERN_ASSERT(writer_ == nullptr);
@@ -40,10 +46,28 @@ void SnapshotReceiver::append(Buffer bytes, Done done) {
 }
 
 void SnapshotReceiver::chunk(wire::SnapshotChunk chunk, Done done) {
-    // A chunk out of order is a duplicate, or belongs to another attempt. The chunks so far may then be of two
-    // different snapshots at one index.
-    if (busy_) return done(answer(false, false));
-    if (ended_ || chunk.snapshot_index != index() || chunk.ordinal != next_ordinal_) {
+    const bool is_foreign = chunk.attempt != 0 && chunk.attempt != attempt_;
+    // A sender that names no attempt sends one chunk at a time.
+    const size_t held_max = chunk.attempt != 0 ? chunks_max_ : 1;
+    if (is_foreign || waiting_.size() + (busy_ ? 1 : 0) >= held_max) return done(answer(false, false));
+    waiting_.push_back({std::move(chunk), std::move(done)});
+    take_waiting();
+}
+
+void SnapshotReceiver::take_waiting() {
+    if (std::exchange(taking_, true)) return;
+    while (!waiting_.empty() && !busy()) {
+        Waiting next = std::move(waiting_.front());
+        waiting_.pop_front();
+        take(std::move(next.chunk), std::move(next.done));
+    }
+    taking_ = false;
+}
+
+void SnapshotReceiver::take(wire::SnapshotChunk chunk, Done done) {
+    // A chunk out of order has overtaken another on a different route, or is of an earlier attempt by a sender that
+    // names none. The chunks so far may then be of two different snapshots at one index.
+    if (ended_ || chunk.snapshot_index != index() || chunk.ordinal != next_ordinal_ || overtaken()) {
         return reply(done, fail(ErrorCode::protocol_error), false);
     }
     ++next_ordinal_;
@@ -161,6 +185,7 @@ void SnapshotReceiver::reply(Done& done, Result<void> result, bool finished) {
     }
     if (!busy_ || ended_) group_.set_activity(Activity::installing_snapshot, false);
     done(answer(result.has_value(), finished && result.has_value()));
+    take_waiting();
 }
 
 wire::SnapshotReply SnapshotReceiver::answer(bool accepted, bool installed) const {
@@ -171,6 +196,8 @@ wire::SnapshotReply SnapshotReceiver::answer(bool accepted, bool installed) cons
     answer.accepted = accepted;
     answer.done = installed;
     answer.has_bodies = had_bodies_;
+    answer.chunks_max = static_cast<uint32_t>(chunks_max_);
+    answer.attempt = attempt_;
     return answer;
 }
 

@@ -3,6 +3,7 @@
 // group stays as it was. The bodies that it has stored are of use to the next attempt (snapshot_exchange.h).
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -15,9 +16,11 @@ namespace quern::replica {
 class SnapshotReceiver {
 public:
     using Done = Callback<void(wire::SnapshotReply)>;
-    SnapshotReceiver(storage::NodeStorage& storage, GroupReplica& group, const wire::SnapshotOffer& offer);
-    // Writes the header. Each call of start() and chunk() is answered before the next one comes.
+    SnapshotReceiver(Env& env, storage::NodeStorage& storage, GroupReplica& group, const wire::SnapshotOffer& offer);
+    // Writes the header.
     void start(Done done);
+    // Chunks are written and answered in order, and up to Tuning::chunks_at_once are held. After a failure all are
+    // refused.
     void chunk(wire::SnapshotChunk chunk, Done done);
     LogIndex index() const { return offer_.meta.index; }
     GroupReplica& group() const { return group_; }
@@ -35,7 +38,13 @@ private:
         BodyRef place;
         Buffer bytes;
     };
+    struct Waiting {
+        wire::SnapshotChunk chunk;
+        Done done;
+    };
 
+    void take_waiting();
+    void take(wire::SnapshotChunk chunk, Done done);
     void begin();
     void answer_named(const std::vector<BodyRef>& named, Done done);
     void append(Buffer bytes, Done done);
@@ -53,6 +62,10 @@ private:
     storage::NodeStorage& storage_;
     GroupReplica& group_;
     wire::SnapshotOffer offer_;
+    const size_t chunks_max_;
+    const uint64_t attempt_;
+    std::deque<Waiting> waiting_;  // for the disk to finish with an earlier chunk
+    bool taking_ = false;          // take_waiting() is running
     std::unique_ptr<storage::SnapshotWriter> writer_;
     std::vector<Buffer> chunks_;
     std::vector<BodyRef> stored_;

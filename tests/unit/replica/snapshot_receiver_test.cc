@@ -23,8 +23,21 @@ struct SnapshotReceiverTest : MailboxTest {
         return later;
     }
     void begin_with(const wire::SnapshotOffer& offered) {
-        receiver.emplace(storage(), *life->group, offered);
-        ASSERT_TRUE(reply_to([this](auto done) { receiver->start(std::move(done)); }).accepted);
+        receiver.emplace(machine.env(), storage(), *life->group, offered);
+        welcome = reply_to([this](auto done) { receiver->start(std::move(done)); });
+        ASSERT_TRUE(welcome.accepted);
+    }
+    // Hands these chunks over in one turn. Returns whether each was accepted.
+    std::vector<bool> send_together(std::vector<wire::SnapshotChunk> chunks) {
+        std::vector<std::optional<bool>> replies(chunks.size());
+        for (size_t i = 0; i < chunks.size(); ++i) {
+            if (chunks[i].attempt == 0) chunks[i].attempt = welcome.attempt;
+            receiver->chunk(chunks[i], [&, i](const wire::SnapshotReply& reply) { replies[i] = reply.accepted; });
+        }
+        run();
+        std::vector<bool> accepted;
+        for (const std::optional<bool>& reply : replies) accepted.push_back(reply.value());
+        return accepted;
     }
     wire::SnapshotReply reply_to(const std::function<void(SnapshotReceiver::Done)>& ask) {
         std::optional<wire::SnapshotReply> reply;
@@ -70,6 +83,7 @@ struct SnapshotReceiverTest : MailboxTest {
     }
 
     std::optional<SnapshotReceiver> receiver;
+    wire::SnapshotReply welcome;  // to the offer
 };
 
 TEST_F(SnapshotReceiverTest, the_state_is_replaced_with_its_messages) {
@@ -195,7 +209,7 @@ TEST_F(SnapshotReceiverTest, a_chunk_out_of_order_ends_it_and_its_bodies_are_han
     EXPECT_EQ(state.applied, LogIndex(2));
 }
 
-// The sender repeats its question while the first one is still being answered.
+// A sender of an earlier version repeats its question while the first one is still being answered.
 TEST_F(SnapshotReceiverTest, a_chunk_that_comes_while_another_is_written_is_refused_alone) {
     std::optional<wire::SnapshotReply> first;
     receiver->chunk(chunk(9, 0, their_state), [&](const wire::SnapshotReply& reply) { first = reply; });
@@ -205,6 +219,51 @@ TEST_F(SnapshotReceiverTest, a_chunk_that_comes_while_another_is_written_is_refu
     EXPECT_TRUE(first.has_value() && first->accepted);
     EXPECT_FALSE(receiver->ended());
     EXPECT_TRUE(send_chunk(chunk(9, 1, "")).done);
+}
+
+TEST_F(SnapshotReceiverTest, chunks_that_come_together_are_written_in_order) {
+    EXPECT_EQ(send_together({chunk(9, 0, "9 8"), chunk(9, 1, " 3000"), body_chunk(2)}), std::vector(3, true));
+    EXPECT_TRUE(send_chunk(chunk(9, 3, "")).done);
+    EXPECT_EQ(state.text(), "9 8 3000");
+    EXPECT_EQ(read(theirs), content('x'));
+}
+
+TEST_F(SnapshotReceiverTest, it_holds_no_more_chunks_than_it_has_announced) {
+    std::vector<wire::SnapshotChunk> chunks;
+    for (uint64_t i = 0; i <= welcome.chunks_max; ++i) chunks.push_back(chunk(9, i, " "));
+    std::vector<bool> expected(welcome.chunks_max, true);
+    expected.push_back(false);
+    EXPECT_EQ(send_together(chunks), expected);
+}
+
+TEST_F(SnapshotReceiverTest, a_full_disk_refuses_all_chunks_that_wait) {
+    machine.disk().set_full(true);
+    EXPECT_EQ(send_together({body_chunk(0), chunk(9, 1, their_state), chunk(9, 2, "")}), std::vector(3, false));
+    EXPECT_TRUE(receiver->ended() && receiver->met_full_disk());
+    EXPECT_FALSE(receiver->busy());
+    EXPECT_EQ(state.applied, LogIndex(2));
+}
+
+TEST_F(SnapshotReceiverTest, a_chunk_that_has_overtaken_another_ends_it) {
+    EXPECT_EQ(send_together({chunk(9, 0, "9 8"), body_chunk(2), chunk(9, 1, " 3000")}),
+              (std::vector{true, false, false}));
+    EXPECT_TRUE(receiver->ended());
+}
+
+// It took another route, and happens to have the index and the ordinal that are expected.
+TEST_F(SnapshotReceiverTest, a_chunk_of_an_earlier_attempt_is_refused_alone) {
+    wire::SnapshotChunk late = chunk(9, 0, "9 3 3000");
+    late.attempt = welcome.attempt;
+    begin_with(offer(9));
+    EXPECT_EQ(send_together({late, chunk(9, 0, "9"), chunk(9, 1, "")}), (std::vector{false, true, true}));
+    EXPECT_EQ(state.text(), "9");
+}
+
+// A steady stream of chunks keeps the disk busy, and so would keep the new leader's offers out.
+TEST_F(SnapshotReceiverTest, the_next_chunk_of_a_deposed_leader_ends_it) {
+    receive(NodeId(3), Term(2), {});
+    EXPECT_FALSE(send_chunk(chunk(9, 0, their_state)).accepted);
+    EXPECT_TRUE(receiver->ended());
 }
 
 TEST_F(SnapshotReceiverTest, a_log_that_gets_there_first_overtakes_it) {

@@ -44,29 +44,44 @@ struct Sending : OneVoter {
         TurnMeter turns(machine.env());
         state.turns = &turns;
         size_t chunks = 0;
-        bool installed = false;
-        const auto ask = [&](wire::FrameKind kind, const wire::Encoded& message, Instant,
+        std::optional<bool> installed;
+        size_t in_flight = 0;
+        Instant answered;
+        const auto ask = [&](wire::FrameKind kind, const wire::Encoded& message, Instant deadline,
                              Callback<void(Result<wire::Frame>)> done) {
             wire::SnapshotReply reply;
             reply.accepted = true;
             reply.done = has_applied;
             reply.has_bodies = lacks != nullptr;
             reply.snapshot_index = state.applied;
+            reply.chunks_max = chunks_max;
+            reply.attempt = attempt;
+            most_in_flight = std::max(most_in_flight, ++in_flight);
             if (kind == wire::FrameKind::snapshot_chunk) {
                 ++chunks;
                 const wire::SnapshotChunk chunk = *wire::decode_snapshot_chunk(frame_of(kind, message));
+                EXPECT_EQ(chunk.attempt, attempt);
+                EXPECT_EQ(chunk.ordinal, chunks - 1);
+                if (chunks >= silent_from) return;
                 reply.done = chunk.last;
                 std::ranges::copy_if(chunk.named, std::back_inserter(reply.wanted), lacks);
                 sent.insert(sent.end(), chunk.bodies.begin(), chunk.bodies.end());
                 sent.insert(sent.end(), chunk.absent.begin(), chunk.absent.end());
             }
-            machine.env().loop.post([answer = frame_of(wire::FrameKind::snapshot_reply, wire::encode(reply)),
-                                     done = std::move(done)]() mutable { done(std::move(answer)); });
+            answered = std::max(answered + per_chunk, machine.env().clock.now() + Duration::milliseconds(2));
+            EXPECT_LE(answered, deadline);
+            machine.env().timers.start(answered, [&in_flight, reply, done = std::move(done)]() mutable {
+                --in_flight;
+                done(frame_of(wire::FrameKind::snapshot_reply, wire::encode(reply)));
+            });
         };
         SnapshotSender sender(machine.env(), *life->group, NodeId(1), NodeId(2), ask,
                               [&](LogIndex, bool ok) { installed = ok; });
         sender.start();
-        EXPECT_TRUE(world.run_until([&] { return installed; }, Duration::seconds(60)));
+        const sim::SimTime began = world.now();
+        EXPECT_TRUE(world.run_until([&] { return installed.has_value(); }, Duration::seconds(600)));
+        took = world.now() - began;
+        EXPECT_EQ(installed, silent_from == SIZE_MAX);
         EXPECT_LE(turns.most(), 16u);
         return chunks;
     }
@@ -82,7 +97,13 @@ struct Sending : OneVoter {
 
     std::function<bool(const BodyRef&)> lacks;  // empty: the peer has no bodies at all
     bool has_applied = false;                   // the peer has all entries of the snapshot
+    uint32_t chunks_max = 16;
+    uint64_t attempt = 77;
+    Duration per_chunk;             // that the peer's disk takes
+    size_t silent_from = SIZE_MAX;  // the number of the first chunk that gets no answer
     std::vector<BodyRef> sent;
+    size_t most_in_flight = 0;
+    Duration took;
 };
 
 // Each chunk takes a round trip. A group with a hundred thousand empty messages once kept a majority from electing a
@@ -104,6 +125,32 @@ TEST_F(Sending, a_peer_that_has_bodies_gets_only_those_that_it_lacks) {
     lacks = [&](const BodyRef& body) { return std::ranges::count(missing, body) > 0; };
     chunks_for(3000, 7);
     EXPECT_EQ(sent, missing);
+}
+
+TEST_F(Sending, a_peer_of_an_earlier_version_gets_large_chunks_one_at_a_time) {
+    chunks_max = 0;
+    attempt = 0;
+    EXPECT_EQ(chunks_for(40, 1u << 20), 11u);
+    EXPECT_EQ(most_in_flight, 1u);
+}
+
+TEST_F(Sending, a_peer_gets_as_many_chunks_at_once_as_it_accepts) {
+    chunks_max = 5;
+    EXPECT_EQ(chunks_for(40, 1u << 20), 41u);
+    EXPECT_EQ(most_in_flight, 5u);
+    EXPECT_EQ(sent.size(), 40u);
+}
+
+TEST_F(Sending, a_chunk_does_not_time_out_for_waiting_behind_others) {
+    per_chunk = usual_tuning.chunk_answer_timeout - Duration::seconds(1);
+    EXPECT_EQ(chunks_for(10, 1u << 20), 11u);
+    EXPECT_GT(most_in_flight, 1u);
+}
+
+TEST_F(Sending, a_peer_that_falls_silent_is_given_up_after_one_timeout) {
+    silent_from = 30;
+    EXPECT_LT(chunks_for(100, 1u << 20), silent_from + chunks_max);
+    EXPECT_LT(took, usual_tuning.chunk_answer_timeout + Duration::seconds(1));
 }
 
 }  // namespace

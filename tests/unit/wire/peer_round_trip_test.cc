@@ -294,6 +294,7 @@ TEST(PeerRoundTrip, snapshots) {
     SnapshotChunk chunk{
         GroupId(1), LogIndex(2), 3, true, {{LogIndex(8), 9, 4}}, {{LogIndex(7), 1, 2}}, Buffer::copy_of("body")};
     chunk.named = {{LogIndex(9), 3, 5}};
+    chunk.attempt = 77;
     const auto sent = decode_snapshot_chunk(samples::frame_of(FrameKind::snapshot_chunk, encode(chunk)));
     ASSERT_TRUE(sent);
     EXPECT_EQ(sent->snapshot_index, LogIndex(2));
@@ -302,16 +303,19 @@ TEST(PeerRoundTrip, snapshots) {
     EXPECT_EQ(sent->bodies, chunk.bodies);
     EXPECT_EQ(sent->absent, chunk.absent);
     EXPECT_EQ(sent->named, chunk.named);
+    EXPECT_EQ(sent->attempt, 77u);
     EXPECT_EQ(sent->bytes.text(), "body");
     chunk.bodies.push_back({LogIndex(8), 13, 1});
     EXPECT_FALSE(decode_snapshot_chunk(samples::frame_of(FrameKind::snapshot_chunk, encode(chunk))));
 
-    const SnapshotReply reply{GroupId(1), LogIndex(2), 3, true, true, true, chunk.named};
+    const SnapshotReply reply{GroupId(1), LogIndex(2), 3, true, true, true, chunk.named, 16, 77};
     const auto answered = decode_snapshot_reply(samples::frame_of(FrameKind::snapshot_reply, encode(reply)));
     ASSERT_TRUE(answered);
     EXPECT_EQ(answered->ordinal, 3u);
     EXPECT_TRUE(answered->accepted && answered->done && answered->has_bodies);
     EXPECT_EQ(answered->wanted, reply.wanted);
+    EXPECT_EQ(answered->chunks_max, 16u);
+    EXPECT_EQ(answered->attempt, 77u);
 }
 
 }  // namespace
