@@ -86,43 +86,55 @@ void GroupBodies::read_for_peer(const std::vector<BodyRef>& bodies, Found done) 
 
 // Asks peers after a pause. In that time the log removes the messages whose bodies were dropped before a restart.
 void GroupBodies::repair_later() {
-    if (repairing_ || timer_.pending() || host_.storage().missing_bodies(group_).empty()) return;
+    if (repairs_ > 0 || timer_.pending() || host_.storage().missing_bodies(group_).empty()) return;
     if (PLANTED(missing_bodies_stay_missing)) return;
     timer_.start(host_.env().clock.now() + host_.env().tuning.body_repair_pause, [this] { repair(); });
 }
 
 // Asks for the next missing bodies, or pauses at the end of a round. The disk's reserve is for the log.
 void GroupBodies::repair() {
-    repairing_ = false;
     if (host_.storage().space() == storage::SpaceState::hard) return repair_later();
+    while (repairs_ < host_.env().tuning.chunks_at_once && ask_for_next()) ++repairs_;
+    if (repairs_ > 0) return;
+    asked_last_ = {};
+    repair_later();
+}
+
+// Returns false at the end of a round, or if enough bytes are in flight.
+bool GroupBodies::ask_for_next() {
+    const Tuning& tuning = host_.env().tuning;
     const std::set<BodyRef>& missing = host_.storage().missing_bodies(group_);
     std::vector<BodyRef> bodies;
     uint64_t bytes = 0;
     for (auto at = missing.upper_bound(asked_last_); at != missing.end(); ++at) {
-        if (bodies.size() == host_.env().tuning.repaired_bodies_at_once || bytes > host_.env().tuning.loaded_bytes_max)
-            break;
+        if (bodies.size() == tuning.repaired_bodies_at_once || repair_bytes_ + bytes > tuning.loaded_bytes_max) break;
         bodies.push_back(*at);
         bytes += at->size_bytes;
     }
-    asked_last_ = bodies.empty() ? BodyRef{} : bodies.back();
-    if (bodies.empty()) return repair_later();
-    repairing_ = true;
-    gather(bodies, UserId{}, false,
-           [this, bodies](std::vector<Result<Buffer>> found) { repaired(bodies, std::move(found)); });
+    if (bodies.empty()) return false;
+    asked_last_ = bodies.back();
+    repair_bytes_ += bytes;
+    gather(bodies, UserId{}, false, [this, bodies, bytes](std::vector<Result<Buffer>> found) {
+        repaired(bodies, std::move(found), [this, bytes] {
+            --repairs_;
+            repair_bytes_ -= bytes;
+            repair();
+        });
+    });
+    return true;
 }
 
-// Stores the bodies that are still wanted, and goes on when they are written.
-void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found) {
-    const auto storing = std::make_shared<size_t>(0);
+// Stores the bodies that are still wanted.
+void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found,
+                           Callback<void()> done) {
+    std::vector<std::pair<BodyRef, Buffer>> wanted;
     for (size_t i = 0; i < bodies.size(); ++i) {
         if (!found[i] || !host_.storage().missing_bodies(group_).contains(bodies[i])) continue;
-        ++*storing;
-        host_.storage().store_body(group_, bodies[i], std::move(*found[i]),
-                                   guard_.wrap([this, storing](const Result<void>&) {
-                                       if (--*storing == 0) repair();
-                                   }));
+        wanted.emplace_back(bodies[i], std::move(*found[i]));
     }
-    if (*storing == 0) repair();
+    if (wanted.empty()) return done();
+    host_.storage().store_bodies(group_, std::move(wanted),
+                                 guard_.wrap([done = std::move(done)](const Result<void>&) mutable { done(); }));
 }
 
 }  // namespace quern::replica

@@ -39,14 +39,15 @@ public:
     void repair_later();
 
     void list_work(OpenWork& work) const {
-        work.add("repairs of bodies", repairing_);
+        work.add("repairs of bodies", repairs_);
         dropped_while_gathering_.list_work(work);
     }
 
 private:
     std::vector<BodyRef> live() const;  // sorted
     void repair();
-    void repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found);
+    bool ask_for_next();
+    void repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found, Callback<void()> done);
 
     GroupHost& host_;
     GroupId group_;
@@ -54,8 +55,9 @@ private:
     PeerRepair& repair_;
     DroppedBodies dropped_while_gathering_;
     OwnedTimer timer_;
-    bool repairing_ = false;
-    BodyRef asked_last_;  // the repair goes round, so that bodies which nobody has hold up no others
+    size_t repairs_ = 0;         // requests in flight, or being stored
+    uint64_t repair_bytes_ = 0;  // of their bodies
+    BodyRef asked_last_;         // the repair goes round, so that bodies which nobody has hold up no others
     LifeGuard guard_;
 };
 

@@ -90,6 +90,31 @@ TEST_F(GroupBodiesTest, bodies_that_nobody_has_hold_up_no_others) {
     EXPECT_TRUE(storage().stores_body(group, sent[1]));
 }
 
+struct ManyMissingBodies : GroupBodiesTest {
+    // Returns how many requests leave before the first response has come.
+    size_t requests_at_once(uint32_t size_bytes) {
+        for (uint32_t offset = 1; offset <= 2'000; ++offset)
+            state.messages.push_back({sent[0].index, offset, size_bytes});
+        size_t at_once = 0;
+        life->answer = [&](const Life::Question&) {
+            machine.env().loop.post([&] { at_once = at_once > 0 ? at_once : life->questions.size(); });
+            return wire::RepairReply{};
+        };
+        life->group->bodies().retain_live(sent[2].index);
+        run(Duration::milliseconds(1'500));
+        size_t asked = 0;
+        for (const Life::Question& question : life->questions) asked += question.request.bodies.size();
+        EXPECT_EQ(asked, 2'000u) << "each once in a round";
+        return at_once;
+    }
+};
+
+TEST_F(ManyMissingBodies, small_ones_are_fetched_with_several_requests_at_once) {
+    EXPECT_EQ(requests_at_once(1'000), usual_tuning.chunks_at_once);
+}
+
+TEST_F(ManyMissingBodies, large_ones_with_one) { EXPECT_EQ(requests_at_once(1u << 20), 1u); }
+
 TEST_F(GroupBodiesTest, a_missing_body_does_not_take_the_reserve_of_a_full_disk) {
     ASSERT_TRUE(spoil("bodies/", 'b'));
     machine.disk().set_full(true);
