@@ -26,6 +26,8 @@ public:
     virtual void send_snapshot(GroupReplica& group, NodeId peer) = 0;
     // Returns the other nodes that may host the same groups.
     virtual std::vector<NodeId> peer_nodes() const = 0;
+    // Returns the network's round trip to a node; zero if it is not known.
+    virtual Duration round_trip(NodeId) const { return Duration::zero(); }
     // Asks a peer for damaged data. `done` is called from the loop; the error is `unavailable` if the peer cannot be
     // reached.
     virtual void ask_peer(NodeId peer, const wire::RepairRequest& request,

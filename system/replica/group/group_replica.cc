@@ -4,6 +4,7 @@
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
+#include "system/raft/quorum.h"
 #include "system/replica/group/local_snapshot.h"
 #include "system/replica/group/wal_entry.h"
 #include "system/storage/damage.h"
@@ -147,6 +148,14 @@ Result<void> GroupReplica::propose_configuration(raft::Configuration configurati
     mark_dirty();
     if (!index) return fail(std::move(index.error()));
     return {};
+}
+
+Duration GroupReplica::majority_round_trip() const {
+    // quorum_value() finds the largest value that a majority reaches, so times are counted downwards.
+    const uint64_t nearness = raft::quorum_value(raft_->configuration(), [this](NodeId voter) {
+        return static_cast<uint64_t>(INT64_MAX - host_.round_trip(voter).ns);
+    });
+    return Duration{INT64_MAX - static_cast<int64_t>(nearness)};
 }
 
 bool GroupReplica::is_idle() const {

@@ -146,6 +146,8 @@ public:
     std::vector<raft::PeerStatus> peers() const { return raft_->peers(); }
     StateMachine& machine() { return applier_.machine(); }
     const raft::Configuration& configuration() const { return raft_->configuration(); }
+    // Returns the network's round trip from here to the nearest majority of the voters.
+    Duration majority_round_trip() const;
 
     void list_work(OpenWork& work) const {
         work.add("replicas to flush", dirty_);

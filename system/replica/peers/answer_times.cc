@@ -6,6 +6,7 @@
 namespace quern::replica {
 
 void AnswerTimes::add(Duration took, Instant now) {
+    shortest_ = std::min(shortest_.value_or(took), took);
     const Instant sent = now - took;
     if (sent >= newest_until_) {
         std::shift_right(latest_.begin(), latest_.end(), 1);

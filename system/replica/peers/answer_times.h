@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 
 #include "system/base/time.h"
 
@@ -18,7 +19,9 @@ public:
     // Pings that were under way together, or left within half a ping interval, count as one, the slowest. So a standstill
     // counts once, and extra pings do not push out what was learnt.
     void add(Duration took, Instant now);
-    void clear() { latest_ = {}; }
+    void clear() { *this = AnswerTimes(ping_interval_, patience_max_); }
+    // Returns the shortest answer time, which is close to the network's round trip; zero if there is none.
+    Duration shortest() const { return shortest_.value_or(Duration::zero()); }
     // Returns the fourth longest of the latest 32 answer times; zero if there are fewer than four. Late answers in a
     // row mean that the peer is slow; each counts for at most as much as its slower neighbour. A late one between two
     // prompt ones means that a machine stood still. It counts as an eighth of `patience_max` at most, and not at all if
@@ -31,6 +34,7 @@ private:
     Duration patience_max_;
     std::array<Duration, 32> latest_{};  // newest first
     Instant newest_until_;               // pings that left before this belong to the newest
+    std::optional<Duration> shortest_;
 };
 
 }  // namespace quern::replica

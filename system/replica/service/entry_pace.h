@@ -4,7 +4,9 @@
 // otherwise a few small commands, each in an entry of its own, would hold up everything behind them.
 //
 // Each entry costs every replica messages, wake-ups and a sync, more CPU time than several commands. So while many
-// commands are in flight, the next entry waits briefly until it has a good share of them. Pure.
+// commands are in flight, the next entry waits briefly until it has a good share of them.
+//
+// If followers are far away, a command waits for only a small part of a round trip, for either reason. Pure.
 #pragma once
 
 #include <algorithm>
@@ -65,14 +67,18 @@ public:
     size_t under_way() const { return entries_.size(); }
     // The size of all entries under way together.
     const Load& load() const { return load_; }
-    // Returns when the next entry may leave. never(): only when one of those under way has ended.
-    Instant next() const {
+    // Returns when the next entry may leave. never(): only when one of those under way has ended. `round_trip` is the
+    // network's, to a majority.
+    Instant next(Duration round_trip = {}) const {
         if (entries_.size() < tuning_.entries_at_once) return Instant{};
-        return entries_.size() < under_way_max() ? last_ + tuning_.entry_distance : Instant::never();
+        if (entries_.size() >= under_way_max()) return Instant::never();
+        // More entries than these are waiting for disks after all.
+        const bool travel = entries_.size() < tuning_.entries_at_once + tuning_.entries_per_round_trip;
+        return last_ + (travel ? shortened(tuning_.entry_distance, round_trip) : tuning_.entry_distance);
     }
     // Returns until when so many commands should wait for more, if their entry has room.
-    Instant gathers_until(size_t commands) const {
-        return commands >= commands_wanted() ? Instant{} : last_ + tuning_.gathering_time;
+    Instant gathers_until(size_t commands, Duration round_trip = {}) const {
+        return commands >= commands_wanted() ? Instant{} : last_ + shortened(tuning_.gathering_time, round_trip);
     }
     // True if only a light entry may leave before one of those under way has ended.
     bool only_light() const {
@@ -83,6 +89,10 @@ public:
     void list_work(OpenWork& work) const { work.add("entries under way", entries_.size() + load_.bytes); }
 
 private:
+    Duration shortened(Duration pause, Duration round_trip) const {
+        if (round_trip < tuning_.distant_round_trip) return pause;
+        return std::min(pause, round_trip / static_cast<int64_t>(tuning_.entries_per_round_trip));
+    }
     // Less than the peak, so that an entry does not wait for the slowest clients.
     size_t commands_wanted() const {
         return peak_commands_ < tuning_.gathering_commands_min ? 0 : peak_commands_ - peak_commands_ / 7;

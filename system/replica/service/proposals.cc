@@ -106,9 +106,10 @@ void Proposals::gather_light(Batch& batch) {
 // Adds the commands that may leave now. The others go on gathering until the next entry is due, or one under way has
 // ended.
 void Proposals::fill(Batch& batch) {
-    Instant next = pace_.next();
+    const Duration round_trip = replica_->majority_round_trip();
+    Instant next = pace_.next(round_trip);
     if (batch.commands.empty() && pending_.fits_next_entry())
-        next = std::max(next, pace_.gathers_until(pending_.size()));
+        next = std::max(next, pace_.gathers_until(pending_.size(), round_trip));
     const bool due = next <= batch.begun;
     const bool too_large = next_is_too_large(batch);
     if (due && !too_large && !pace_.only_light()) return gather(batch, env_.tuning.entry_commands_target);

@@ -22,6 +22,16 @@ struct AnswerTimesTest : testing::Test {
     Instant now;
 };
 
+TEST_F(AnswerTimesTest, the_shortest_outlasts_a_busy_time_but_not_the_peers_process) {
+    answers(1, {5, 2});
+    answers(100, {30});
+    EXPECT_EQ(times.shortest(), Duration::milliseconds(2));
+    times.clear();
+    EXPECT_EQ(times.shortest(), Duration::zero());
+    answers(1, {7});
+    EXPECT_EQ(times.shortest(), Duration::milliseconds(7));
+}
+
 TEST_F(AnswerTimesTest, leave_out_the_three_longest_and_forget_after_32) {
     EXPECT_EQ(worst_ms(), 0);
     answers(28, {2});

@@ -35,6 +35,17 @@ TEST(EntryPace, others_follow_while_the_disk_writes) {
     EXPECT_EQ(pace.next(), Instant::never());
 }
 
+TEST(EntryPace, entries_for_distant_followers_are_spread_over_the_round_trip) {
+    constexpr Duration round_trip = Duration::milliseconds(2);
+    EntryPace pace;
+    leave(pace, usual_tuning.entries_at_once);
+    EXPECT_EQ(pace.next(round_trip), begun + Duration::microseconds(250));
+    EXPECT_EQ(pace.next(Duration::microseconds(200)), begun + usual_tuning.entry_distance);
+    EXPECT_EQ(pace.next(Duration::milliseconds(200)), begun + usual_tuning.entry_distance);
+    leave(pace, usual_tuning.entries_per_round_trip);
+    EXPECT_EQ(pace.next(round_trip), begun + usual_tuning.entry_distance);
+}
+
 TEST(EntryPace, much_under_way_lets_only_little_go_until_it_is_applied) {
     for (const EntryPace::Load much :
          {EntryPace::Load{usual_tuning.busy_entry_bytes, 0}, EntryPace::Load{0, usual_tuning.busy_entry_messages}}) {
