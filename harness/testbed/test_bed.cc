@@ -86,7 +86,10 @@ sim::ClusterShape cluster_shape(const RunPlan& plan, replica::ReplicaObserver& o
     }
     if (plan.hot_queue != 0) let_parts_come_and_go(shape.tuning);
     if (plan.partitions != 0) remove_partitions_quickly(plan, shape.tuning);
-    if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) shape.tuning.bodies_per_chunk = 4;  // for many chunks
+    if (plan.drill == static_cast<int64_t>(Drill::hard_moves)) {  // a copy is many windows long, as a real one is
+        shape.tuning.bodies_per_chunk = 4;
+        shape.tuning.chunks_at_once = std::min<size_t>(shape.tuning.chunks_at_once, 4);
+    }
     shape.tables = limits.tables;
     if (plan.sessions_max > 0) shape.tables.group.sessions.sessions_max = static_cast<size_t>(plan.sessions_max);
     shape.disk.sync.least = Duration::microseconds(plan.sync_us);
