@@ -1,4 +1,4 @@
-// Counts the round trips that requests and rebuilds take if the storage nodes are far apart. Balancers are close to all.
+// Counts the round trips of requests and rebuilds between distant storage nodes. Balancers are close to all of them.
 #include "system/replica/group/group_replica.h"
 #include "tests/unit/node/cluster_fixture.h"
 
