@@ -20,12 +20,12 @@ bool any_like(const Texts& patterns, const std::string& text) {
     return std::ranges::any_of(patterns, [&text](const std::string& one) { return is_like(text, one); });
 }
 
-// Reads a number, or a date such as 2030-01-31T12:00:00Z.
-double seconds_of(const std::string& value) {
-    if (!value.ends_with('Z')) return std::stod(value);
+// Reads seconds, which may end in ".5", or a date such as 2030-01-31T12:00:00Z.
+int64_t half_seconds_of(const std::string& value) {
+    if (!value.ends_with('Z')) return 2 * std::stoll(value) + (value.ends_with(".5") ? 1 : 0);
     const auto part = [&value](size_t at) { return std::stoi(value.substr(at)); };
     const std::chrono::sys_days day = std::chrono::year(part(0)) / part(5) / part(8);
-    return static_cast<double>(day.time_since_epoch().count()) * 86'400 + part(11) * 3600 + part(14) * 60 + part(17);
+    return 2 * (day.time_since_epoch().count() * 86'400 + part(11) * 3600 + part(14) * 60 + part(17));
 }
 
 // The generator's ranges are /0, or lie within the last byte of an IPv4 address.
@@ -40,7 +40,7 @@ bool is_in_range(const std::string& address, const std::string& range) {
 
 bool matches(const Condition& condition, const std::string& actual, const std::string& value) {
     if (condition.family == "Date" || condition.family == "Numeric") {
-        const double lead = seconds_of(actual.empty() ? "2050-01-01T00:00:00Z" : actual) - seconds_of(value);
+        const int64_t lead = half_seconds_of(actual.empty() ? "2050-01-01T00:00:00Z" : actual) - half_seconds_of(value);
         if (lead == 0) return condition.test.ends_with("Equals");
         return condition.test.starts_with(lead > 0 ? "Greater" : "Less");
     }
