@@ -90,6 +90,7 @@ std::string DurableLog::place() const {
 
 void DurableLog::start_over() {
     groups_.clear();
+    snapshot_files_.clear();
     segment_ = offset_ = sequence_ = owner_ = 0;
     inode_ = nullptr;
     later_than_ = UINT64_MAX;
@@ -137,10 +138,14 @@ bool DurableLog::was_dropped(uint64_t sequence) const {
                        [sequence](const auto& later) { return sequence >= later.second; });
 }
 
-bool DurableLog::has_snapshot_file(GroupId group, LogIndex index) const {
-    const std::string path = fmt::format("snapshots/g{:06}-{:016x}.snap", group.value, index.value);
-    const sim::InodeRef file = machine_.disk().platter().find_durable(path);
-    return file && !file->dirty();
+bool DurableLog::has_snapshot_file(GroupId group, LogIndex index) {
+    const sim::Platter& platter = machine_.disk().platter();
+    SnapshotFile& file = snapshot_files_[group];
+    if (file.index != index || file.names_version != platter.durable_version()) {
+        const std::string path = fmt::format("snapshots/g{:06}-{:016x}.snap", group.value, index.value);
+        file = {index, platter.durable_version(), platter.find_durable(path)};
+    }
+    return file.inode && !file.inode->dirty();
 }
 
 void DurableLog::look() {

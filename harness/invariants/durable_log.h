@@ -45,7 +45,7 @@ public:
     // Returns the group's log as of the last look; nullptr if the disk has none.
     const Group* find(GroupId group) const;
     // True if the name and all bytes of the snapshot's file are durable now.
-    bool has_snapshot_file(GroupId group, LogIndex index) const;
+    bool has_snapshot_file(GroupId group, LogIndex index);
     // Reads what became durable since the last look.
     void look();
     // Reads the whole log again.
@@ -83,7 +83,14 @@ private:
     std::vector<Later> later_;
     uint64_t later_than_ = UINT64_MAX;
     uint64_t later_version_ = UINT64_MAX;  // version of the disk's names
-    uint64_t given_up_ = 0;                // the last segment that made it read everything again
+    // The last file that has_snapshot_file() looked up for each group.
+    struct SnapshotFile {
+        LogIndex index;
+        uint64_t names_version = 0;
+        sim::InodeRef inode;
+    };
+    std::map<GroupId, SnapshotFile> snapshot_files_;
+    uint64_t given_up_ = 0;  // the last segment that made it read everything again
 };
 
 }  // namespace quern::harness
