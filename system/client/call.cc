@@ -326,8 +326,8 @@ void Call::retry(const Error& why) {
     last_error_ = why;
     const Instant now = context_.env().clock.now();
     Instant due = now + backoff_.next(context_.env().entropy.next());
-    // A poll waits for room no longer than for messages.
-    if (why.code == ErrorCode::over_limit && now < wait_ends()) due = std::min(due, wait_ends());
+    // A poll waits for room as long as for messages, even if a pause outlasts its timeout.
+    if (why.code == ErrorCode::over_limit && now < wait_ends()) troubled_since_ = due = std::min(due, wait_ends());
     timer_.start(std::min(due, last_moment()), [this] { on_retry_due(); });
 }
 
