@@ -99,6 +99,9 @@ std::vector<std::string> oddities(const RunPlan& plan) {
     if ((plan.latency_us + plan.sync_us) * 5 > plan.election_ms * 1'000) {
         found.emplace_back("election_ms is too short for this latency_us and sync_us");
     }
+    if ((plan.latency_us + plan.sync_us) * 10 > plan.attempt_timeout_ms * 1'000) {
+        found.emplace_back("attempt_timeout_ms is too short for this latency_us and sync_us, so checks may fail");
+    }
     if (std::max(plan.latency_us, plan.sync_us) > 20'000) {
         found.emplace_back("with latency_us or sync_us above 20ms, the checks of response times may fail");
     }

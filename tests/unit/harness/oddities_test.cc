@@ -21,6 +21,7 @@ TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
                             "visibility_ms_max 1h",
                             "latency_us 30ms",
                             "latency_us 20ms\nsync_us 20ms\nelection_ms 150",
+                            "attempt_timeout_ms 60\nlatency_us 5ms\nsync_us 8ms",
                             "disk_mib 4",
                             "drill overload\nstop_ms 1s",
                             "drill sleep\nfault kill a=s1",
