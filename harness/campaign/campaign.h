@@ -87,8 +87,9 @@ struct CampaignResult {
     uint64_t slow_calls = 0;
     std::vector<std::pair<uint64_t, uint64_t>> slowest;  // calls and seed
     std::vector<uint64_t> late_seeds;                    // in which a recovery took unusually long
+    std::vector<uint64_t> retried_seeds;                 // whose process was killed, and which ran again
     RunPlan first_failed_plan;                           // only run_campaign() sets it
-    bool is_default = false;                             // no option changes what the seeds generate
+    bool is_default = false;                             // the seeds are consecutive, and generate their usual plans
     std::string plan_file;                               // empty: the seeds generated their plans
 
     // The caller adds these.

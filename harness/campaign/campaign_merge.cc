@@ -82,6 +82,7 @@ MergedCampaign merge_parts(std::vector<CampaignPart> parts, const CampaignOption
                      [](const auto* a, const auto* b) { return a->result.seed < b->result.seed; });
     if (parts.empty()) return merged;
     CampaignOptions options = parts.front().head.options();
+    options.shards = 1;
     options.program = naming.program;
     options.program_path = naming.program_path;
     merged.result.plan_file = options.plan_file;

@@ -64,8 +64,11 @@ void add_counts(Array& into, const Array& from) {
 void add_report(CampaignResult& result, const SeedReport& report, const CampaignOptions& options) {
     const RunResult& r = report.result;
     ++result.seeds;
-    result.is_default =
-        !options.plan && options.faults && options.kind == PlanKind::swarm && options.hostile == hostile_per_cent;
+    const bool is_steered = !report.aims.empty() || !report.weights.empty();
+    result.is_default = (result.seeds == 1 || result.is_default) && !is_steered && options.shards == 1 &&
+                        !options.plan && options.faults && options.kind == PlanKind::swarm &&
+                        options.hostile == hostile_per_cent;
+    if (r.tallies.contains("seeds.retried")) result.retried_seeds.push_back(r.seed);
     result.verified += report.verified ? 1 : 0;
     result.cpu_ns += report.cpu_ns;
     result.simulated_ns += r.simulated_ns;

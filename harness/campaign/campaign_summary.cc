@@ -96,6 +96,9 @@ std::string coverage_lines(const CampaignResult& r) {
     if (!r.late_seeds.empty())
         text += fmt::format("a recovery was late in seed {}; a replay shows it as `run late`\n",
                             first_few(r.late_seeds, 12));
+    if (!r.retried_seeds.empty())
+        text +=
+            fmt::format("seed {} was killed or took too long, and got a second try\n", first_few(r.retried_seeds, 12));
     if (r.total.switches == 0) return text;
     if (!r.plan_file.empty())
         return text + fmt::format("switches: {}\n", fmt::join(switch_names(r.total.switches), ", "));
@@ -161,7 +164,7 @@ std::string CampaignResult::why_it_is_void() const {
     if (is_default && seeds >= 5 * long_campaign_seeds) {
         if (!pairs.missing().empty()) return "some pairs of switches never occurred";
         for (size_t i = 1; i < drill_count; ++i) {
-            if (total.drills[i] > 0 && total.drills_judged[i] == 0)
+            if (total.drills_judged[i] == 0)
                 return fmt::format("the drill '{}' never reached a verdict", drill_name(static_cast<Drill>(i)));
         }
     }

@@ -69,6 +69,7 @@ void add_verdict(ordered_json& out, const CampaignResult& r) {
     if (!r.why_it_is_too_slow().empty()) out["too_slow"] = r.why_it_is_too_slow();
     for (const auto& [calls, seed] : r.slowest) out["slowest_seeds"].push_back({{"seed", seed}, {"calls", calls}});
     if (!r.late_seeds.empty()) out["late_seeds"] = r.late_seeds;
+    if (!r.retried_seeds.empty()) out["retried_seeds"] = r.retried_seeds;
     if (!r.why_it_is_void().empty()) out["void_because"] = r.why_it_is_void();
 }
 

@@ -87,6 +87,7 @@ void Worker::take_lines(std::vector<SeedReport>& reports) {
     while ((end = pending.find('\n')) != std::string::npos) {
         SeedReport report;
         if (from_line(pending.substr(0, end), report)) {
+            if (report.result.seed == retried_seed_) report.result.tallies["seeds.retried"] = 1;
             next_ = report.result.seed + step_;
             waited_since_ns_ = wall_ns();
             reports.push_back(std::move(report));
@@ -122,7 +123,10 @@ void Worker::reap(std::vector<SeedReport>& reports) {
     if (late_seed_ != 0 && late_seed_ != next_) return;  // its result came after all
     // A suspended machine or a lack of memory is not the seed's fault.
     const bool was_killed = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
-    if (was_killed && wall_ns() <= deadline_ns_ && std::exchange(retried_seed_, next_) != next_) return;
+    if (was_killed && std::exchange(retried_seed_, next_) != next_) {
+        if (wall_ns() > deadline_ns_) cut_off_seed_ = next_;  // no time is left for its second try
+        return;
+    }
     SeedReport report;
     report.aims = aims_of(options_, next_);
     report.weights = options_.weights.to_string();

@@ -84,7 +84,8 @@ class Summary(Simulator):
             while campaign.poll() is None and not children.read_text():
                 time.sleep(0.001)
             os.kill(int(children.read_text()), signal.SIGKILL)
-            self.assertRegex(campaign.communicate(timeout=300)[0], r"\n1 seeds, (.*\n)*PASSED")
+            self.assertRegex(campaign.communicate(timeout=300)[0],
+                             r"\n1 seeds, (.*\n)*seed 1 .* second try\n(.*\n)*PASSED")
 
     def test_results_are_neither_left_from_an_earlier_campaign_nor_overwritten_by_a_report(self):
         self.write("p", SHORT)

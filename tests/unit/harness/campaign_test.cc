@@ -101,6 +101,11 @@ TEST(CampaignParts, a_campaign_with_a_hole_is_void) {
     EXPECT_NE(merge_parts({part_of(0, 2), less}).void_because, "");
 }
 
+TEST(CampaignParts, together_must_cover_what_a_long_campaign_must) {
+    const MergedCampaign merged = merge_parts({part_of(0, 2, 1'100), part_of(1, 2, 1'100)});
+    EXPECT_NE(merged.result.why_it_is_void().find("no fault struck"), std::string::npos);
+}
+
 TEST(CampaignParts, of_different_plans_do_not_belong_together) {
     const auto with_plan = [](uint64_t shard, const char* text, const char* file) {
         CampaignPart part = part_of(shard, 2);

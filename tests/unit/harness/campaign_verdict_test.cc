@@ -34,7 +34,8 @@ TEST(CampaignVerdict, a_long_one_is_void_if_a_check_never_ran_or_no_fault_hit_a_
     result.seeds = 5000;
     EXPECT_EQ(result.why_it_is_void(), "some pairs of switches never occurred");
     result.pairs.add(all_switches);
-    result.total.drills[1] = 1;
+    result.total.drills_judged.fill(1);
+    result.total.drills_judged[1] = 0;
     EXPECT_EQ(result.why_it_is_void(), "the drill 'overload' never reached a verdict");
     result.total.drills_judged[1] = 1;
     EXPECT_EQ(result.why_it_is_void(), "");
@@ -42,6 +43,22 @@ TEST(CampaignVerdict, a_long_one_is_void_if_a_check_never_ran_or_no_fault_hit_a_
     EXPECT_EQ(result.why_it_is_void(), "no fault struck in the state erasing");
     result.seeds = 999;
     EXPECT_EQ(result.why_it_is_void(), "");
+}
+
+// Only the whole campaign is sure to meet every pair of switches.
+TEST(CampaignVerdict, no_coverage_is_demanded_of_one_shard_or_of_steered_seeds) {
+    const auto is_void = [](const CampaignOptions& options, const std::vector<std::string>& aims) {
+        CampaignResult result;
+        SeedReport report;
+        for (int seed = 0; seed < 1'000; ++seed) {
+            report.aims = seed == 500 ? aims : std::vector<std::string>{};
+            add_report(result, report, options);
+        }
+        return !result.why_it_is_void().empty();
+    };
+    EXPECT_TRUE(is_void({}, {}));
+    EXPECT_FALSE(is_void({.shards = 2}, {}));
+    EXPECT_FALSE(is_void({}, {"kill@election"}));
 }
 
 TEST(CampaignVerdict, one_stall_passes_but_slow_calls_in_many_seeds_fail) {
