@@ -46,7 +46,8 @@ constexpr size_t drill_count = static_cast<size_t>(Drill::count);
 // Says how often a drill is drawn, and what it needs.
 struct DrillKind {
     std::string_view name;
-    // Its weight among the drills that fit a plan with faults, and a plan without.
+    // Its weight among the drills that fit a plan with faults, and a plan without. Those that keep up a heavy load take
+    // long to simulate, and differ little from seed to seed.
     int64_t after_faults = 0;
     int64_t calm = 0;
     // What a plan is given, so that all of the drill can run: so many machines that are only balancers, quick hardware
@@ -64,16 +65,16 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"churn", 6, 2},
     {"full disks", 2},
     {"hostile", 12, 12},
-    {"leader dies", 3, 1},
+    {"leader dies", 2, 1},
     {"hand-over", 2, 1, 0, false, true},
-    {"sleep", 3, 1, 0, false, true},
-    {"lost head", 2, 1},
+    {"sleep", 4, 1, 0, false, true},
+    {"lost head", 4, 1},
     {"rotten body", 0, 3},
-    {"paths", 1, 1, 2, true, true},
-    {"doubt", 1, 1, 1, true, true},
+    {"paths", 2, 1, 2, true, true},
+    {"doubt", 3, 1, 1, true, true},
     {"stale cache", 4, 2, 2, true, true},
     {"thrift", 2, 2, 2, true, true},
-    {"scattered rot", 2, 3, 0, false, true},
+    {"scattered rot", 3, 3, 0, false, true},
     {"lost balancer", 0, 2, 3, true},
     {"outage", 0, 2, 1, true},
     {"late answers", 0, 2, 2, true},
@@ -84,7 +85,7 @@ constexpr std::array<DrillKind, drill_count> drill_kinds = {{
     {"grow and shrink", 0, 2, 1, true},
     {"hard moves", 0, 2, 1, true},
     {"safe stop", 0, 4, 1, true},
-    {"wrong clocks", 1, 4, 0, true, true},
+    {"wrong clocks", 2, 4, 0, true, true},
 }};
 
 constexpr const DrillKind& kind_of(Drill drill) { return drill_kinds[static_cast<size_t>(drill)]; }

@@ -1,21 +1,39 @@
 #include "harness/plan/plan_load.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/plan/plan_draws.h"
+#include "harness/plan/switches.h"
 
 namespace quern::harness {
 
 namespace {
 
 constexpr int64_t plan_calls_min = 400;
-constexpr int64_t sparse_calls_max = 900;  // of a plan that mostly waits for time to pass
+constexpr int64_t sparse_calls_max = 700;  // of a plan that mostly waits for time to pass
 constexpr int64_t sparse_from_ms = 40'000;
 constexpr int64_t think_ms_min = 20;
 // The CPU time of a plan's calls. A few plans get more, since large snapshots and long logs need many calls.
-constexpr int64_t usual_budget_us = 200'000;
+constexpr int64_t usual_budget_us = 180'000;
 constexpr int64_t large_budget_us = 600'000;
 constexpr int64_t large_budget_per_cent = 5;
+// What is left for the calls, whatever else a plan has.
+constexpr int64_t least_budget_us = 60'000;
+
+// The CPU time of what runs beside the clients or after them. Moves, partitions and membership changes are not charged,
+// since they are tested by the clients' calls.
+constexpr std::pair<Switch, int64_t> side_costs_us[] = {
+    {Switch::attacks, 250'000},        {Switch::drills, 150'000},       {Switch::topics, 130'000},
+    {Switch::policies, 50'000},        {Switch::accounts, 40'000},      {Switch::state_trial, 40'000},
+    {Switch::library_clients, 30'000}, {Switch::subscriptions, 20'000}, {Switch::tours, 20'000},
+};
+
+int64_t side_cost_us(uint64_t switches) {
+    int64_t sum_us = 0;
+    for (const auto& [which, cost_us] : side_costs_us) sum_us += is_on(switches, which) ? cost_us : 0;
+    return sum_us;
+}
 
 // The time from one call of a client to its next, apart from the pause: a round trip, and a share of the long polls.
 int64_t call_ms(const RunPlan& plan) { return 10 + plan.wait_ms_max / 24; }
@@ -59,10 +77,14 @@ int64_t expected_calls(const RunPlan& plan) {
     return plan.clients * plan.hands * plan.chaos_ms / (plan.think_ms + call_ms(plan));
 }
 
-void fit_load_to_budget(RunPlan& plan, int64_t chaos_ms_min) {
+void fit_load_to_budget(RunPlan& plan, uint64_t switches, int64_t chaos_ms_min) {
     const bool large = PlanDraws(plan.seed, Concern::swarm).chance(40, large_budget_per_cent);
-    int64_t calls_max = (large ? large_budget_us : usual_budget_us) / call_cost_us(plan);
+    const int64_t budget_us = large ? large_budget_us : usual_budget_us;
+    int64_t calls_max = budget_us / call_cost_us(plan);
     if (plan.chaos_ms >= sparse_from_ms) calls_max = std::min(calls_max, sparse_calls_max);
+    // The clients enforce this, since the estimate is many times too low where long polls find messages at once.
+    plan.calls_max =
+        std::min(calls_max, std::max(budget_us - side_cost_us(switches), least_budget_us) / call_cost_us(plan));
     const int64_t calls_min = std::min(plan_calls_min, calls_max);
     if (expected_calls(plan) < calls_min) {
         // The clients of a hot queue need the other groups to be nearly idle.
@@ -74,6 +96,14 @@ void fit_load_to_budget(RunPlan& plan, int64_t chaos_ms_min) {
         plan.chaos_ms = std::max(chaos_ms_min, plan.chaos_ms * calls_max / expected_calls(plan) / 1'000 * 1'000);
         if (expected_calls(plan) > calls_max) pace_for(plan, calls_max);
     }
+}
+
+// Clients that are held back go on at the same times, so that their calls still race.
+Duration earliest_call(const RunPlan& plan, uint32_t ordinal) {
+    constexpr int64_t burst_every_ms = 1'000;
+    if (plan.calls_max == 0) return {};
+    const int64_t even_ms = plan.chaos_ms * plan.clients * ordinal / plan.calls_max;
+    return Duration::milliseconds(even_ms / burst_every_ms * burst_every_ms);
 }
 
 }  // namespace quern::harness

@@ -206,6 +206,8 @@ constexpr PlanSetting plan_settings[] = {
      "The disks are small during the faults; a client fills them and purges its queue"},
     {"topics", &RunPlan::topics, on_or_off, Topic::scenarios,
      "More clients publish to topics, change the subscriptions and their queues, and consume"},
+    {"calls_max", &RunPlan::calls_max, {Unit::count, 0, 1'000'000}, Topic::workload,
+     "Clients that are ahead of their share of so many drawn calls pause, and go on together; 0: no limit"},
 };
 // clang-format on
 

@@ -59,6 +59,7 @@ struct RunPlan {
     int64_t hands = 1;           // how many calls each client makes at a time
     int64_t queues = 3;
     int64_t think_ms = 200;  // average pause of a hand between two calls
+    int64_t calls_max = 0;   // of all clients together, spread over chaos_ms; 0: no limit
     int64_t batch_max = 5;
     int64_t body_bytes_max = 2'000;
     int64_t visibility_ms_max = 8'000;

@@ -25,11 +25,14 @@ std::vector<SwitchPair> legal_pairs() {
 bool is_costly(Switch which) { return info_of(which).per_cent <= 20; }
 
 // Greedy: each set starts with a pair that is still missing, and takes the cheap switches that add another. Costly
-// pairs go first, so that the cheap ones come along.
+// pairs go first, so that the cheap ones come along. Those with partitions lead, since a cheap switch needs partitions
+// anyway, and a third costly switch would multiply the time of the largest sets.
 std::vector<uint64_t> make_covering_sets() {
     std::vector<SwitchPair> pairs = legal_pairs();
-    std::stable_partition(pairs.begin(), pairs.end(),
-                          [](SwitchPair pair) { return is_costly(pair.first) && is_costly(pair.second); });
+    const auto costly_end = std::stable_partition(
+        pairs.begin(), pairs.end(), [](SwitchPair pair) { return is_costly(pair.first) && is_costly(pair.second); });
+    std::stable_partition(pairs.begin(), costly_end,
+                          [](SwitchPair pair) { return is_on(bits_of(pair.first, pair.second), Switch::partitions); });
     std::array<uint64_t, switch_count> partners{};
     const auto partners_of = [&partners](Switch which) -> uint64_t& { return partners[static_cast<size_t>(which)]; };
     std::vector<uint64_t> sets;

@@ -100,7 +100,7 @@ void shape_for_long_run(RunPlan& plan) {
 
 // Attacks come late, so that the calls before them are checked strictly.
 void add_attacks(RunPlan& plan) {
-    constexpr size_t attacks_max = 3;
+    constexpr size_t attacks_max = 2;
     constexpr uint32_t session_floods_max = 6;  // the sessions stay for minutes, and slow down every deep audit
     const int64_t length_ms = std::min<int64_t>(plan.chaos_ms, 15'000);
     plan.attacks = hostile::draw_attacks(draw(plan.seed, Concern::hostile, 0, 1), length_ms * 1'000'000);
@@ -124,7 +124,7 @@ void turn_on(RunPlan& plan, uint64_t switches) {
     const int64_t chaos_ms_min = shape_workload(plan);
     plan.chaos_ms = std::max(plan.chaos_ms, chaos_ms_min);
     if (plan.chaos_ms >= 40'000) shape_for_long_run(plan);
-    fit_load_to_budget(plan, chaos_ms_min);
+    fit_load_to_budget(plan, switches, chaos_ms_min);
     if (is_on(switches, Switch::attacks)) add_attacks(plan);
     if (is_on(switches, Switch::drills)) choose_drill(plan, switches);
     if (is_on(switches, Switch::small_limits)) {

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "harness/plan/node_limits.h"
+#include "harness/plan/plan_load.h"
 #include "harness/workload/sqs/sqs_client.h"
 #include "harness/workload/texts.h"
 
@@ -188,7 +189,9 @@ void WorkClient::schedule(uint32_t slot) {
     const uint64_t who = uint64_t{identity_.number} << 32 | slot;
     const uint64_t random = draw(plan_.seed, Concern::think, who, next_ordinal_);
     const auto pause = static_cast<int64_t>(bounded(random, static_cast<uint64_t>(plan_.think_ms) * 2'000 + 1));
-    slots_[slot]->start(env_.clock.now() + Duration::microseconds(pause), [this, slot] { act(slot); });
+    const int64_t ahead_ns = began_ns_ + earliest_call(plan_, next_ordinal_).ns - host_.now_ns();
+    const Duration wait = Duration::nanoseconds(std::max<int64_t>(ahead_ns, 0)) + Duration::microseconds(pause);
+    slots_[slot]->start(env_.clock.now() + wait, [this, slot] { act(slot); });
 }
 
 void WorkClient::perform(Operation op, wire::Request request, Done done, client::CallOptions options) {

@@ -52,6 +52,13 @@ TEST(Switches, any_600_consecutive_seeds_meet_every_legal_pair) {
     EXPECT_LE(covering_sets().size(), 60U) << "or more than a tenth of the seeds is not drawn freely";
 }
 
+TEST(Switches, only_one_covering_set_has_both_the_longest_runs_and_most_switches) {
+    const auto is_huge = [](uint64_t set) {
+        return is_on(set, Switch::short_retention) && switches_in(set).size() > 20;
+    };
+    EXPECT_EQ(std::ranges::count_if(covering_sets(), is_huge), 1);
+}
+
 TEST(Switches, the_report_names_the_pairs_that_did_not_occur) {
     PairCoverage pairs;
     EXPECT_EQ(pairs.legal(), switch_count * (switch_count - 1) / 2 - illegal_pairs().size());
@@ -124,6 +131,7 @@ TEST(Switches, every_drill_is_drawn) {
 TEST(Switches, the_load_is_neither_tiny_nor_huge) {
     for (const RunPlan& plan : default_swarm_plans()) {
         EXPECT_LT(expected_calls(plan), 11'000) << plan.seed;
+        EXPECT_GE(plan.calls_max, 70) << plan.seed;
         EXPECT_TRUE(plan.hot_queue != 0 || expected_calls(plan) >= 100) << plan.seed;
         EXPECT_TRUE(plan.short_retention == 0 || (plan.chaos_ms >= 80'000 && expected_calls(plan) < 1'000))
             << plan.seed;

@@ -112,6 +112,18 @@ TEST(Workload, usual_settings_are_valid_with_any_seed) {
     }
 }
 
+TEST(Workload, clients_spread_calls_max_over_the_run) {
+    const RunPlan plan =
+        RunPlan::parse("clients 2\nthink_ms 1\nchaos_ms 4s\ncalls_max 80\nweight_send 1\nplain_queues 1").value();
+    std::vector<int> calls_by_second(4);
+    RunOptions options;
+    options.written = [&](const PlannedOperation& op) {
+        ++calls_by_second.at(static_cast<size_t>(op.at_ns / 1'000'000'000));
+    };
+    EXPECT_EQ(run(plan, std::move(options)).violation_count, 0U);
+    EXPECT_EQ(calls_by_second, std::vector<int>(4, 20));
+}
+
 // Names the features that a history shows at work.
 std::set<std::string> features_at_work(const History& history) {
     std::set<std::string> seen;
