@@ -143,6 +143,7 @@ if(QUERN_FULL_TESTS)
     include(models/models.cmake)
     include(seeds/planted_bugs.cmake)
     include(shrinking/shrinking.cmake)
+    include(soak/soak.cmake)
     add_test(NAME lint.finds_faults_in_new_files_only COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint_test.py)
     add_test(NAME lint.each_file_compiles_alone CONFIGURATIONS slow
              COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lint/compiles_alone.py ${CMAKE_BINARY_DIR})

@@ -86,7 +86,7 @@ class Node:
         try:
             pid = int((self.folder / "pid").read_text())
             return pid if str(self.folder) in pathlib.Path(f"/proc/{pid}/cmdline").read_text() else None
-        except OSError:
+        except (OSError, ValueError):  # the file is empty while the node is being started
             return None
 
     def start(self, program=None, **variables):
