@@ -146,6 +146,14 @@ class Histories(unittest.TestCase):
         self.ledger.audit("q")
         self.fails("is lost")
 
+    def test_a_send_without_a_response_may_follow_a_purge(self):
+        self.ledger.offer("q", "a", b"body")
+        self.ledger.begin_fence("q", "purged")()
+        self.now = 1
+        self.delete(self.receive("a"))
+        self.passes()
+        self.assertEqual((self.ledger.totals["purged"], self.ledger.totals["deleted"]), (1, 0))
+
     def test_retention_accounts_for_old_messages_and_no_others(self):
         self.ledger.retention["q"] = 60
         self.send("old")

@@ -40,6 +40,7 @@ def sample_node(node):
         return None
     files = files_below(node.folder / "data")
     wal, bodies = ([size for path, size in files.items() if f"/data/{name}/" in path] for name in ("wal", "bodies"))
+    process["descriptors"] -= len(wal)  # each segment is open, and they are judged by their size
     return {**process, "WAL, MiB": sum(wal), "bodies, MiB": sum(bodies),
             "other files, MiB": sum(files.values()) - sum(wal) - sum(bodies),
             "files beside the WAL": len(files) - len(wal)}

@@ -169,7 +169,7 @@ def large_messages(load):
 
 def long_polls(load):
     load.create_queue("idle")
-    waiting, leaving = load.json_client(), load.json_client()
+    waiting, leavers = load.json_client(), itertools.cycle([load.json_client() for _ in load.site.nodes])
 
     def wait():
         asked = time.monotonic()
@@ -177,6 +177,7 @@ def long_polls(load):
         load.count("long polls: waited to the end", time.monotonic() - asked > 4)
 
     def leave():
+        leaving = next(leavers)
         try:
             leaving.post("ReceiveMessage", {"QueueUrl": url_of("idle"), "WaitTimeSeconds": 20}, str(uuid.uuid4()))
             time.sleep(0.5)

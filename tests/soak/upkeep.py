@@ -93,6 +93,8 @@ def passing_users(load):
         load.quern("user", "revoke", name, "all")
         wait_for(lambda: denied(new), "the grant is gone")
         load.count("grants given and revoked")
+        old.close()
+        new.close()
         load.quern("user", "delete", name)
         load.count("users created and deleted")
         load.drain(owner, "guarded")
