@@ -70,7 +70,7 @@ SPREAD_OUT = [
     Row("send-1", "send latency, 1 in flight, p50", "p50_us", "send", {"in-flight": 1}),
     Row("send-256", "sends/s, 256 in flight", "rate", "send", {"in-flight": 256}),
     Row("cycle", "send, receive and delete, messages/s", "rate", "cycle", {"in-flight": 256}),
-    Row("rebuild", "rebuilding a replica, MiB/s", "mib_rate", "rebuild", LARGE_BODIES),
+    Row("rebuild", "rebuilding a replica, MiB/s", "mib_rate", "rebuild", {"size": 1024, "in-flight": 1000}),
 ]
 ROWS += [row._replace(production=True) for row in [
     Row("tail", "Send latency at 1,000 messages/s, p99.9", "p999_us", "steady", STEADY | {"in-flight": 1024}),

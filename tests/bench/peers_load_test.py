@@ -130,7 +130,7 @@ class Load(unittest.TestCase):
     def test_a_rebuilt_replica_has_all_messages(self):
         self.need_namespaces()
         run = self.tiny_run("zones-rebuild")
-        self.assertEqual((run["drain_messages"], run["drain_missing"]), (32, 0))
+        self.assertEqual((run["drain_messages"], run["drain_missing"]), (2048, 0))
 
     def test_namespaces_end_with_their_block(self):
         self.need_namespaces()
