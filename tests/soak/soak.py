@@ -78,8 +78,9 @@ def finish(load):
     for queue in set(load.queues) - {"failing", "dead"}:  # there a transfer counts as a send
         load.ledger.check_sent_counter(queue, load.site.counters(queue)["sent"])
     load.site.await_health()
-    for node in load.site.nodes:
-        assert metric(node, "damage_found_total") == 0, f"{node.host} has found damaged data"
+    for number, node in enumerate(load.site.nodes, 1):
+        if (damage := metric(node, "damage_found_total")) != 0:
+            load.failures.append(f"node {number}: damage_found_total is {damage}")
 
 
 def report_work(load, features, earlier):
@@ -118,10 +119,10 @@ def soak(site, options):
     problems = load.failures + load.ledger.violations[:20]
     earlier = {} if options.ledger_only else samples[len(samples) // 2]["counts"]
     lacking = report_work(load, features, earlier) + ([] if options.ledger_only else report_resources(samples))
-    if problems:  # the run has ended early, which explains what it lacks
-        for node in site.nodes:
-            print(f"--- node {node.host}\n{node.log()[-3000:]}")
-    return problems or lacking
+    for number, node in enumerate(site.nodes if problems else [], 1):
+        without_audit = [line for line in node.log().splitlines() if not line.startswith("{")]
+        print(f"--- node {number}", *without_audit[-30:], sep="\n")
+    return problems + lacking
 
 
 def main():
