@@ -134,7 +134,7 @@ public:
     void drop_body(GroupId group, const BodyRef& body);
     // Marks the stored bodies after `after` up to `through` that are not in `live` (sorted) as garbage. What was
     // dropped before a restart is back after it; call this for the whole range, in as many steps as suits, once the
-    // state machine is restored. A body in `live` that is not stored was damaged.
+    // state machine is restored. A body in `live` that is not stored becomes missing.
     void retain_bodies(GroupId group, const BodyRef& after, const BodyRef& through, const std::vector<BodyRef>& live);
     // Marks all stored bodies of the group as garbage (before a received snapshot, or on removal).
     void drop_all_bodies(GroupId group);

@@ -6,11 +6,13 @@
 #include "system/base/tuning.h"
 #include "system/replica/group/merge_runs.h"
 #include "system/replica/group/peer_repair.h"
+#include "system/storage/damage.h"
 
 namespace quern::replica {
 
 void GroupBodies::drop(const BodyRef& body) {
     host_.storage().drop_body(group_, body);
+    suspects_.erase(body);
     if (body.size_bytes > 0) dropped_while_gathering_.add(body);
 }
 
@@ -23,8 +25,23 @@ void GroupBodies::drop_unless_live(const std::vector<BodyRef>& bodies) {
 }
 
 void GroupBodies::retain_live(LogIndex through) {
-    host_.storage().retain_bodies(group_, BodyRef{}, BodyRef{through, UINT32_MAX, UINT32_MAX}, live());
+    const std::vector<BodyRef> live = this->live();
+    std::erase_if(suspects_, [&live](const BodyRef& body) { return !std::ranges::binary_search(live, body); });
+    host_.storage().retain_bodies(group_, BodyRef{}, BodyRef{through, UINT32_MAX, UINT32_MAX}, live);
     repair_later();
+}
+
+void GroupBodies::suspect_missing(LogIndex log_end) {
+    suspects_ = host_.storage().missing_bodies(group_);
+    replay_end_ = log_end;
+}
+
+void GroupBodies::report_missing() {
+    if (suspects_.empty() || machine_.index() < replay_end_) return;
+    storage::report_damage(
+        host_.env(), {"bodies", "bodies_missing", {.group = group_.value}},
+        "group " + std::to_string(group_.value) + " lacks bodies of messages, fetching them from peers",
+        std::exchange(suspects_, {}).size());
 }
 
 std::vector<BodyRef> GroupBodies::live() const {

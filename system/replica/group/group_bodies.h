@@ -3,6 +3,7 @@
 // in its queue has all its copies again.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "system/base/open_work.h"
@@ -35,6 +36,11 @@ public:
     // Drops stored bodies of entries up to `through` that the state does not need. None of these entries may be in the
     // log any more. Storage does not remember which bodies were dropped before a restart; the state does.
     void retain_live(LogIndex through);
+    // A snapshot also names bodies that were dropped after it was taken. So those that are missing at a start count as
+    // damage only if their messages outlast the replay of the log, which ends at `log_end`.
+    void suspect_missing(LogIndex log_end);
+    // Reports that damage once the log has been replayed.
+    void report_missing();
     // Begins to fetch the missing bodies, if there are any. Called after reads that may have found damage.
     void repair_later();
 
@@ -54,6 +60,8 @@ private:
     StateMachine& machine_;
     PeerRepair& repair_;
     DroppedBodies dropped_while_gathering_;
+    std::set<BodyRef> suspects_;  // see suspect_missing()
+    LogIndex replay_end_;
     OwnedTimer timer_;
     size_t repairs_ = 0;         // requests in flight, or being stored
     uint64_t repair_bytes_ = 0;  // of their bodies

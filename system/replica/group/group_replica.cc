@@ -87,6 +87,7 @@ void GroupReplica::start_core(Callback<void(Result<void>)> ready) {
                   if (ReplicaObserver* observer = host_.observer())
                       observer->recovered(host_.self(), group(), restored);
                   raft_ = std::make_unique<raft::Raft>(options_.raft, std::move(restored), now());
+                  bodies_.suspect_missing(raft_->status().last);
                   set_state(State::running);
                   // Otherwise a leader could replace these entries unnoticed.
                   const storage::CommittedEntry committed = host_.storage().committed(group());
@@ -266,6 +267,7 @@ void GroupReplica::persisted(Completion& completion) {
 
 void GroupReplica::apply_some(Instant until) {
     if (state_ != State::running) return;
+    bodies_.report_missing();
     // A snapshot beyond the durable entries would wait behind them, though it is what makes room for them. So when the
     // log runs out, entries are applied one at a time, and only once they are durable here.
     const bool log_runs_out = raft_->persisting() && !host_.storage().log_has_room_for(0);

@@ -440,16 +440,9 @@ void GroupBodies::retain(const BodyRef& after, const BodyRef& through, const std
     for (auto at = missing_.upper_bound(after); at != missing_.end() && *at <= through;) {
         at = std::binary_search(live.begin(), live.end(), *at) ? std::next(at) : missing_.erase(at);
     }
-    const size_t missing_before = missing_.size();
     for (const BodyRef& body : live) {
         const bool named = body.size_bytes > 0 && body > after && body <= through;
         if (named && !holds(body)) missing_.insert(missing_.end(), body);
-    }
-    damage_counter(env_).add(missing_.size() - missing_before);
-    if (missing_before == 0 && !missing_.empty()) {
-        env_.log.write(
-            LogLevel::warning, {"bodies", "bodies_missing", {.group = id_.group.value}},
-            "group " + std::to_string(id_.group.value) + " lacks bodies of messages, fetching them from peers");
     }
     damaged_ = false;
     release_all();

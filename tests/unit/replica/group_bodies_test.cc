@@ -1,5 +1,6 @@
 #include "system/replica/group/group_bodies.h"
 
+#include "system/storage/damage.h"
 #include "tests/unit/replica/mailbox.h"
 
 namespace quern::replica {
@@ -89,6 +90,27 @@ TEST_F(GroupBodiesTest, bodies_that_nobody_has_hold_up_no_others) {
     run(Duration::milliseconds(1'500));
     EXPECT_TRUE(storage().stores_body(group, sent[1]));
 }
+
+struct RestartWithoutBodies : GroupBodiesTest {
+    // Loses all stored bodies, and returns how many count as damage after a start whose log removes `removed`.
+    uint64_t damage_after_restart(const std::vector<BodyRef>& removed) {
+        send('d');
+        end();
+        for (const std::string& path : machine.disk().platter().paths()) {
+            if (path.starts_with("bodies/")) machine.env().disk.remove(path, [](const Result<void>&) {});
+        }
+        run();
+        state.on_command = [this, removed] {
+            for (const BodyRef& body : removed) take_away(body);
+        };
+        begin();
+        return storage::damage_counter(machine.env()).value;
+    }
+};
+
+TEST_F(RestartWithoutBodies, those_that_the_log_removes_are_no_damage) { EXPECT_EQ(damage_after_restart(sent), 0U); }
+
+TEST_F(RestartWithoutBodies, those_that_outlast_the_log_are) { EXPECT_EQ(damage_after_restart({sent[1]}), 2U); }
 
 struct ManyMissingBodies : GroupBodiesTest {
     // Returns how many requests leave before the first response has come.

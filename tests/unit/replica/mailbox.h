@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -28,6 +29,7 @@ struct Mailbox final : NoState {
         log.push_back(entry);
         if (entry.kind != raft::EntryKind::command) return;
         messages.push_back({entry.index, 0, static_cast<uint32_t>(entry.payload.size())});
+        if (on_command) on_command();
     }
     std::string text() const {
         std::ostringstream out;
@@ -47,6 +49,7 @@ struct Mailbox final : NoState {
     }
     std::vector<BodyRef> messages;
     std::vector<raft::Entry> log;  // all that was applied
+    std::function<void()> on_command;
 };
 
 struct MailboxTest : OneVoter {
