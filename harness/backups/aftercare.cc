@@ -160,10 +160,13 @@ Result<void> check_spare_node(RestoreSite& site, const std::vector<const metadat
         return {};
     });
     if (!is_off) return allowed;
+    const size_t stops = site.cluster().fatal_stops().size();
     for (const metadata::QueueRecord* queue : queues) {
         const std::string& name = queue->name.name;
         Result<wire::ExplainResponse> why;
         if (!site.eventually([&] {
+                // Another node may only now find damage on its disk, and stop. Then the spare is needed again.
+                if (site.has_faults() && site.cluster().fatal_stops().size() > stops && !spare.running()) spare.start();
                 return success_of(why = request_to<wire::ExplainResponse>(site.calls(), name, wire::ExplainRequest{}));
             }))
             return wrong(
