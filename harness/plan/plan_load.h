@@ -28,7 +28,8 @@ void raise_weights_for_features(RunPlan& plan);
 // Estimates the calls of the workload's clients.
 int64_t expected_calls(const RunPlan& plan);
 // Speeds up a workload that would test too little, and trims one that would take too long to simulate: first its
-// length, down to `chaos_ms_min`, then its pace. Sets `calls_max` to what the other workloads of the `switches` leave of the budget.
+// length, down to `chaos_ms_min`, then its pace. Sets `calls_max` to what the other workloads of the
+// `switches` leave of the budget.
 void fit_load_to_budget(RunPlan& plan, uint64_t switches, int64_t chaos_ms_min);
 // Returns how long after its start a client has to wait with this call, to keep to the plan's `calls_max`.
 Duration earliest_call(const RunPlan& plan, uint32_t ordinal);
