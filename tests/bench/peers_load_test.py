@@ -3,11 +3,13 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -77,6 +79,16 @@ class Load(unittest.TestCase):
             self.assertEqual(run["backup"]["queues"], 1)
             self.assertEqual((run["missing"], run["duplicates"]), (0, 0))
             self.assertEqual(max(run["max_us_by_second"]), int(run["max_us"]))
+
+    def test_sqs_receivers_do_not_connect_while_the_backlog_is_filled(self):
+        """The gateway would close their unused connections. They start before the sender, so they would come first."""
+        with ThreadPoolExecutor() as pool, socket.create_server(("127.0.0.1", 0)) as gateway:
+            ports = ",".join([str(gateway.getsockname()[1])] * 3)
+            pool.submit(self.load.run, self.cluster, "steady",
+                        {"queue": "unused", "sqs-ports": ports, "rate": 1, "in-flight": 1, "backlog": 9}, sqs=True)
+            gateway.settimeout(120)
+            with gateway.accept()[0] as first, first.makefile("rb") as request:
+                self.assertIn(b"X-Amz-Target: AmazonSQS.SendMessage\r\n", request)
 
     def test_sends_that_are_due_during_a_stall_count_it(self):
         cluster = self.enterContext(self.cluster.another(Path(f"{self.cluster.folder}+stalled")))

@@ -56,30 +56,25 @@ const rapidjson::Value& member(const rapidjson::Value& object, const char* name)
     return object[name];
 }
 
-// Has one request in flight at most.
+// Has one request in flight at most. Connects at first use, because the gateway closes a connection that does not
+// begin with a request.
 class SqsConnection {
 public:
     SqsConnection(const Options& options, uint64_t port)
-        : host_(fmt::format("127.0.0.1:{}", port)), queue_(options.queue), socket_(socket(AF_INET, SOCK_STREAM, 0)) {
-        const sockaddr_in address{AF_INET, htons(uint16_t(port)), {htonl(INADDR_LOOPBACK)}, {}};
-        const timeval timeout{30, 0};
-        const int on = 1;
-        setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-        setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-        setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-        if (connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return;
-        close(socket_);
-        fail("cannot connect to " + host_);
-    }
+        : port_(uint16_t(port)), host_(fmt::format("127.0.0.1:{}", port)), queue_(options.queue) {}
     SqsConnection(const SqsConnection&) = delete;
-    ~SqsConnection() { close(socket_); }
+    ~SqsConnection() {
+        if (socket_ >= 0) close(socket_);
+    }
 
+    // Negative before the first request.
     int descriptor() const { return socket_; }
 
     // `members` are those of the JSON body, without the queue's URL.
     void request(std::string_view action, std::string_view members) {
         static std::atomic<uint64_t> invocations = 0;
         static const pid_t process = getpid();
+        if (socket_ < 0) open();
         const std::string body =
             fmt::format(R"({{"QueueUrl":"http://{}/000000000000/{}",{}}})", host_, queue_, members);
         const std::string time = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(std::time(nullptr)));
@@ -114,6 +109,19 @@ public:
     }
 
 private:
+    void open() {
+        const sockaddr_in address{AF_INET, htons(port_), {htonl(INADDR_LOOPBACK)}, {}};
+        const timeval timeout{30, 0};
+        const int on = 1;
+        socket_ = socket(AF_INET, SOCK_STREAM, 0);
+        setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+        setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+        setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+        if (connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+            fail("cannot connect to " + host_);
+        }
+    }
+
     std::string authorization(const std::string& time, std::string_view action, std::string_view body) {
         constexpr std::string_view headers = "content-type;host;x-amz-date;x-amz-target";
         if (const std::string day = time.substr(0, 8); !scope_.starts_with(day)) {
@@ -136,9 +144,10 @@ private:
         input_.append(buffer.data(), size_t(size));
     }
 
+    uint16_t port_;
     std::string host_;
     std::string queue_;
-    int socket_;
+    int socket_ = -1;
     std::string scope_;
     Digest key_{};
     std::string input_;
@@ -150,7 +159,8 @@ public:
     SqsSender(const Options& options, uint64_t port, uint64_t window)
         : batch_(options.batch), in_flight_(window / batch_) {
         for (size_t i = 0; i < in_flight_.size(); ++i) {
-            polls_.push_back({connections_.emplace_back(options, port).descriptor(), POLLIN, 0});
+            connections_.emplace_back(options, port);
+            polls_.push_back({-1, POLLIN, 0});
             idle_.push_back(i);
         }
     }
@@ -184,6 +194,7 @@ private:
         idle_.pop_front();
         if (batch_ == 1) connections_[i].request("SendMessage", members_);
         if (batch_ > 1) connections_[i].request("SendMessageBatch", fmt::format(R"("Entries":[{}])", members_));
+        polls_[i].fd = connections_[i].descriptor();
         in_flight_[i].swap(ids_);
         members_.clear();
     }
