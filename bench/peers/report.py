@@ -160,6 +160,22 @@ def distances(records: list[Record]) -> list[str]:
                   for name in systems(select(records, row=row.name))])
 
 
+def rebuilds(records: list[Record]) -> list[str]:
+    def line(row: Row, name: str) -> list[str]:
+        join, copy, mib = (by_round(records, figure, row=row.name, system=name)
+                           for figure in ("join_s", "rebuild_s", "mib"))
+        total = {number: join.get(number, 0) + copy[number] for number in copy}
+        return [f"{TITLES.get(name, name)}, {row.name}",
+                *(cell(spread(one)) for one in (join, copy, total, ratios(mib, total)))]
+
+    lines = [line(row, name) for row in ROWS if row.workload == "rebuild"
+             for name in systems(select(records, row=row.name))]
+    note = ("The rebuild rows divide by the copy's time. Quern's begins once 512 KiB have reached the new node, which "
+            "has started and joined by then. RabbitMQ's node keeps running, and its time includes `add_member`.")
+    return table("Rebuilding a replica", ["Row", "Start and join, s", "Copy, s", "Total, s", "MiB/s of the total"],
+                 lines) + ([note] if lines else [])
+
+
 def backlog(records: list[Record]) -> list[str]:
     records = select(records, row="backlog")
     counts = sorted({record["count"] for record in records})
@@ -224,5 +240,5 @@ def notes(records: list[Record]) -> list[str]:
 
 
 def markdown(records: list[Record]) -> str:
-    parts = notes, comparison, tails, distances, backlog, large
+    parts = notes, comparison, tails, distances, rebuilds, backlog, large
     return "\n\n".join(text for part in parts for text in part(records)) + "\n"

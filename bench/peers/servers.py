@@ -226,11 +226,11 @@ class Quern(Cluster):
             self.wait_until(f"node {node_id} led", lambda: f'"leader":{node_id}' in
                             self.command("cluster", "transfer-leader", str(group), str(node_id)))
 
-    def metric(self, name: str) -> float:
-        """The sum over all nodes."""
+    def metric(self, name: str, nodes: range = NODES) -> float:
+        """The sum over the nodes."""
         total = 0.0
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        for node in NODES:
+        for node in nodes:
             with self.network.at(node), direct.open(f"http://127.0.0.1:{self.admin_ports[node]}/metrics") as page:
                 total += sum(map(float, re.findall(rf"^quern_{name} (\S+)", page.read().decode(), re.MULTILINE)))
         return total
@@ -238,9 +238,11 @@ class Quern(Cluster):
     def rebuild(self, queue: str) -> dict[str, float]:
         """The node restarts on an empty disk and joins under a new ID. In the end it leads.
 
-        The time runs from when the copy shows on the wire, because the cluster's status tells of it late.
+        The cluster's status is late, so the time runs from when the copy shows on the wire until the node itself
+        counts all messages. `join_s` is the time before that. The status serves for builds that lack the metric.
         """
         number, new_id = self.queue(queue)["group"], len(NODES) + 1
+        held = self.metric("messages_held", NODES[:1])
         goal, old = self.groups()[number]["commit"], self.processes.pop()
         old.kill()
         old.wait()
@@ -249,7 +251,7 @@ class Quern(Cluster):
         self.start_node(NODES[-1])
         self.wait_until("the copy began", lambda: self.network.received_bytes(NODES[-1]) > before + 2**19)
         began = time.monotonic()
-        self.wait_until("the new replica had caught up", lambda: any(
+        self.wait_until("the copy ended", lambda: 0 < held <= self.metric("messages_held", NODES[-1:]) or any(
             replica["node"] == new_id and replica["applied"] >= goal
             for replica in self.groups().get(number, {}).get("replicas", [])))
         figures = {"join_s": began - started, "rebuild_s": time.monotonic() - began,

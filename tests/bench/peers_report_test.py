@@ -128,6 +128,12 @@ class Report(Command):
         self.assertIn("| Quern, zones-rebuild / near-rebuild | 0.75 |", text)
         self.assertIn("of a backlog | **2.00** | 3.00 | 0.67, **behind** |", text)
 
+    def test_a_rebuild_is_also_shown_with_the_time_to_join(self):
+        rabbitmq, quern = runs("near-rebuild", "rebuild_s", rabbitmq=[8], quern=[2])
+        text = self.report([rabbitmq | {"mib": 1000}, quern | {"mib": 1000, "join_s": 3}])
+        self.assertIn("| RabbitMQ, near-rebuild |  | 8.00 | 8.00 | 125 |", text)
+        self.assertIn("| Quern, near-rebuild | 3.00 | 2.00 | 5.00 | 200 |", text)
+
     def test_bars_are_proportional_to_medians(self):
         self.report(runs("cycle", "rate", nats=[100, 200, 900], redis=["down"], quern=[600]), status=1)
         panel, = ElementTree.parse(self.folder / "chart.svg").findall("{*}g")
