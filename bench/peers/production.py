@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import network
 from meters import START_S, LoadGenerator, prefixed, settle
-from rows import Record, Row
+from rows import ENOUGH_MIB, Record, Row
 from servers import NODES, Cluster, Failure, Quern
 
 QUEUE = "measured"
@@ -20,7 +20,7 @@ WATCH_S = 0.2
 
 class Scale(NamedTuple):
     tail_seconds: float = 300
-    mib: int = 1024  # of bodies, in the rows that send a fixed amount
+    mib: int = ENOUGH_MIB  # of bodies, in the rows that send a fixed amount
 
 
 def snapshots_and_backup(cluster: Quern, seconds: float) -> Record:

@@ -1,8 +1,8 @@
 """Markdown tables of saved runs. Failed runs are listed first, and count in no figure."""
 from typing import Callable, Iterable
 
-from rows import (PEERS, ROWS, TITLES, Record, Row, Spread, advantage, by_round, higher_is_better, lead, number_text,
-                  ratios, row_spread, row_unit, select, spread, systems)
+from rows import (ENOUGH_MIB, PEERS, ROWS, TITLES, WAL_MIB, Record, Row, Spread, advantage, by_round, higher_is_better,
+                  lead, number_text, ratios, row_spread, row_unit, select, spread, systems)
 
 BUSY_IDLE_CORES = 0.1
 COSTS = {"server_cpu_us": "Server CPU", "p50_us": "p50", "p99_us": "p99"}
@@ -219,6 +219,28 @@ def describe(run: Record) -> str:
     return f"{run['system']}, {run['row']}{size}, round {run['round']}"
 
 
+def progress(run: Record) -> str:
+    written = any(row.name == run["row"] and row.figure == "written" for row in ROWS)
+    shown = ("written",) if written else ("rate", "p50_us", "p999_us", "idle_cpu_us", "join_s", "rebuild_s")
+    figures = (f"{key} {number_text(value)}" for key, value in run.items() if key.endswith(shown))
+    return f"{describe(run)}: {run.get('error') or ', '.join(figures)}"
+
+
+def amounts(records: list[Record]) -> list[str]:
+    """What the rows that send a fixed amount can tell."""
+    paragraphs = []
+    for row in (row for row in ROWS if row.figure in ("written", "mib_rate")):
+        counts = by_round(records, "messages" if row.figure == "written" else "fill_messages", row=row.name)
+        mib = min(counts.values(), default=0) * row.options["size"] / 2**20
+        if 0 < mib < ENOUGH_MIB:
+            paragraphs.append(f"**{mib:g} MiB are too little for a reliable {row.name} row: use `--mib {ENOUGH_MIB}` "
+                              "or more.**")
+        if mib and row.workload == "fill":
+            paragraphs.append(f"The {row.name} row stops counting at the last acknowledgement, when bodies still wait "
+                              f"in the WAL. So Quern's figure can be up to {min(1, WAL_MIB / mib):.2f} too low.")
+    return paragraphs
+
+
 def notes(records: list[Record]) -> list[str]:
     runs = [record for record in records if "row" in record]
     paragraphs = [record["setup"] for record in records if "setup" in record]
@@ -240,5 +262,5 @@ def notes(records: list[Record]) -> list[str]:
 
 
 def markdown(records: list[Record]) -> str:
-    parts = notes, comparison, tails, distances, rebuilds, backlog, large
+    parts = notes, amounts, comparison, tails, distances, rebuilds, backlog, large
     return "\n\n".join(text for part in parts for text in part(records)) + "\n"

@@ -5,6 +5,8 @@ from typing import Any, NamedTuple
 Record = dict[str, Any]  # one line of results.jsonl
 PEERS = {"rabbitmq": "RabbitMQ", "nats": "NATS", "redis": "Redis"}
 TITLES = PEERS | {"quern": "Quern"}
+WAL_MIB = 6 * 64  # at the end of a fill, Quern may not yet have copied this much out of its WAL
+ENOUGH_MIB = 1024  # for the rows that send a fixed amount
 
 
 class Row(NamedTuple):

@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 PEERS = Path(__file__).resolve().parents[2] / "bench/peers"
 sys.path.insert(0, str(PEERS))
 import measure  # noqa: E402
+import report  # noqa: E402
 import rows  # noqa: E402
 
 
@@ -134,6 +135,18 @@ class Report(Command):
         self.assertIn("| RabbitMQ, near-rebuild |  | 8.00 | 8.00 | 125 |", text)
         self.assertIn("| Quern, near-rebuild | 3.00 | 2.00 | 5.00 | 200 |", text)
 
+    def test_a_small_amount_is_flagged_and_the_bound_of_written_bytes_is_stated(self):
+        run, = runs("written-backlog", "written", quern=[1.7])
+        text = self.report([run | {"messages": 2**20}])
+        self.assertIn("up to 0.38 too low", text)
+        self.assertNotIn("too little", text)
+        self.assertIn("2 MiB are too little", self.report([run | {"messages": 2048}]))
+
+    def test_a_progress_line_has_the_figure_of_its_row(self):
+        lines = [report.progress(run | {"rate": 500}) for row in ("written-flow", "cycle")
+                 for run in runs(row, "written", quern=[1.5])]
+        self.assertEqual(lines, ["quern, written-flow, round 1: written 1.50", "quern, cycle, round 1: rate 500"])
+
     def test_bars_are_proportional_to_medians(self):
         self.report(runs("cycle", "rate", nats=[100, 200, 900], redis=["down"], quern=[600]), status=1)
         panel, = ElementTree.parse(self.folder / "chart.svg").findall("{*}g")
@@ -179,6 +192,7 @@ class Options(Command):
             ("--systems nats --rows tail", "only Quern and RabbitMQ have"), ("--mib 0", "from 1 to"),
             ("--also old=@/none", "no program"), ("--also redis=@", "a name of its own"),
             ("--also a=@ --also a=@", "a name of its own"), ("--build @", "no program"), ("--rabbitmq @", "no program"),
+            ("--load @/quern --rows near-cycle --out @", "delay_line"),
             ("--out @", "already has results"), ("backlog --counts 10,x", "whole number"),
             ("large --size 8", "from 32"), ("large --rows cycle", "unrecognized"), ("race", "invalid choice"),
         ]:
