@@ -21,7 +21,7 @@ SOURCE = pathlib.Path(__file__).absolute().parents[2]
 sys.path.append(str(SOURCE / "bench/peers"))
 from node_files import certify, node_config, write_secret  # noqa: E402
 
-PROGRAMS = pathlib.Path(os.environ.get("QUERN_BUILD", SOURCE / "build/dev")) / "bin"
+PROGRAMS = pathlib.Path(os.environ.get("QUERN_BUILD", SOURCE / "build/dev")).absolute() / "bin"
 CLUSTER_SECRET, ADMIN_SECRET = "5a" * 32, "the administrator of a test"  # of a ManualSite
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}  # where reports go
 # Begins a shell command that fails beyond 400 MB. AddressSanitizer reserves terabytes, and has a limit of its own.

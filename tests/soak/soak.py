@@ -5,7 +5,6 @@ QUERN_BUILD names the folder whose `bin` has quern and quernd. Exit status: 0 pa
 import argparse
 import json
 import pathlib
-import re
 import signal
 import sys
 import time
@@ -16,11 +15,13 @@ import levelling  # noqa: E402
 import resources  # noqa: E402
 import traffic  # noqa: E402
 import upkeep  # noqa: E402
-from site_of_nodes import PROGRAMS, Site, fetch  # noqa: E402
+from site_of_nodes import PROGRAMS, Site  # noqa: E402
 from workload import PATIENCE, Workload, wait_for  # noqa: E402
 
 SAMPLE_SECONDS = 2
 MINUTES_MIN = 1.5  # the shortest retention is one minute
+JUDGED_MINUTES_MIN = 30  # the warm-up, and four cycles of the WAL at the load's rate
+ENDINGS = signal.SIGINT, signal.SIGTERM, signal.SIGHUP
 
 
 def set_up(load, seconds):
@@ -31,21 +32,16 @@ def set_up(load, seconds):
     return [feature for job in jobs for feature in job(load)]
 
 
-def metric(node, name):
-    found = re.search(rf"^quern_{name} (\d+)$", fetch(node.url() + "/metrics")[1], re.M)
-    return found and int(found[1])
-
-
 def run(load, seconds, record):
     """Returns the samples. It ends early if something fails."""
     first, samples, began = load.site.nodes[0], [], time.monotonic()
-    written, version = 0, (first_version := metric(first, "catalogue_version"))
+    written, version = 0, (first_version := upkeep.metric(first, "catalogue_version"))
     for activity in load.activities:
         activity.start()
     while (now := time.monotonic() - began) < seconds and not load.failures and not load.ledger.violations:
         if len(samples) % 3 == 0:
-            written = metric(first, "wal_written_bytes_total") or written
-            version = metric(first, "catalogue_version") or version
+            written = upkeep.metric(first, "wal_written_bytes_total") or written
+            version = upkeep.metric(first, "catalogue_version") or version
         samples.append({"time": now, "WAL bytes": written, "catalogue changes": version - first_version,
                         "nodes": [resources.sample_node(node) for node in load.site.nodes],
                         "backups": sum(resources.files_below(load.site.folder / "backups").values()),
@@ -78,9 +74,8 @@ def finish(load):
     for queue in set(load.queues) - {"failing", "dead"}:  # there a transfer counts as a send
         load.ledger.check_sent_counter(queue, load.site.counters(queue)["sent"])
     load.site.await_health()
-    for number, node in enumerate(load.site.nodes, 1):
-        if (damage := metric(node, "damage_found_total")) != 0:
-            load.failures.append(f"node {number}: damage_found_total is {damage}")
+    for node in load.site.nodes:
+        upkeep.check_damage(load, node)
 
 
 def report_work(load, features, earlier):
@@ -109,6 +104,7 @@ def report_resources(samples):
 
 def soak(site, options):
     """Returns the problems."""
+    upkeep.adopt_nodes()
     load = Workload(site.start())
     features = set_up(load, options.minutes * 60)
     samples = run(load, options.minutes * 60, options.samples)
@@ -125,17 +121,37 @@ def soak(site, options):
     return problems + lacking
 
 
-def main():
+def read_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=30, help="how long the load runs (default: %(default)s)")
     parser.add_argument("--ledger-only", action="store_true", help="do not judge whether resources level off")
-    parser.add_argument("--samples", type=argparse.FileType("w"), metavar="FILE", help="write each sample as JSON")
+    parser.add_argument("--samples", metavar="FILE", help="write each sample as JSON")
     options = parser.parse_args()
     if not options.minutes >= MINUTES_MIN:
         parser.error(f"--minutes must be at least {MINUTES_MIN}")
+    if options.minutes < JUDGED_MINUTES_MIN and not options.ledger_only:
+        parser.error(f"judging resources takes {JUDGED_MINUTES_MIN} minutes; a shorter run needs --ledger-only")
     if missing := [name for name in ("quern", "quernd") if not (PROGRAMS / name).exists()]:
         parser.error(f"{PROGRAMS / missing[0]} is missing; build it, or set QUERN_BUILD")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    try:  # last, because it empties the file
+        options.samples = options.samples and argparse.FileType("w")(options.samples)
+    except argparse.ArgumentTypeError as error:
+        parser.error(f"--samples: {error}")
+    return options
+
+
+def interrupt(number, _):
+    """Unwinds, so that the nodes are stopped and their files removed. A second signal must not cut that short."""
+    for ending in ENDINGS:
+        signal.signal(ending, signal.SIG_IGN)
+    sys.exit(f"not passed: ended by {signal.Signals(number).name}")
+
+
+def main():
+    options = read_options()
+    for ending in ENDINGS:
+        if signal.getsignal(ending) != signal.SIG_IGN:  # as under nohup
+            signal.signal(ending, interrupt)
     site = Site(tls=True)
     try:
         problems = soak(site, options)

@@ -9,7 +9,7 @@ import time
 import uuid
 
 from clients import Interrupted, Refused, arn_of, url_of
-from workload import LEASE, PATIENCE, digest_of, native_delivery, wait_for
+from workload import LEASE, PATIENCE, digest_of, native_delivery, take_batch, wait_for
 
 ATTRIBUTES = {"colour": {"DataType": "String", "StringValue": "grün <&>"},
               "size": {"DataType": "Number", "StringValue": "12.5"}}
@@ -137,7 +137,7 @@ def fifo_queue(load):
         turn = next(rounds)
         group = f"group-{turn // 20}-{turn % 3}"  # groups come and go
         first = load.send(client, "orders.fifo", random.choice((1, 5)), MessageGroupId=group)[0]
-        if turn % 5 == 0 and first.acknowledged < time.monotonic():
+        if turn % 5 == 0:
             key, body = load.new_body()
             duplicate = load.ledger.offer("orders.fifo", key, digest_of(body))
             client.call("SendMessage", QueueUrl=url_of("orders.fifo"), MessageBody=body, MessageGroupId=group,
@@ -218,12 +218,11 @@ def topics(load):
 
     def publish_in_order():
         bodies = dict(load.new_body() for _ in range(3))
-        entries = {key: load.ledger.offer("steps.fifo", key, digest_of(body), group="g")
-                   for key, body in bodies.items()}
+        entries = [load.ledger.offer("steps.fifo", key, digest_of(body), group="g") for key, body in bodies.items()]
         response = sns.call("PublishBatch", TopicArn=arn_of("steps.fifo", "sns"), PublishBatchRequestEntries=[
-            {"Id": key, "Message": body, "MessageGroupId": "g", "MessageDeduplicationId": key}
-            for key, body in bodies.items()])
-        load.ledger.acknowledge([entries[one["Id"]] for one in response["Successful"]])
+            {"Id": str(i), "Message": body, "MessageGroupId": "g", "MessageDeduplicationId": key}
+            for i, (key, body) in enumerate(bodies.items())])
+        take_batch(response, len(entries), lambda done: load.ledger.acknowledge([entries[i] for i in done]))
     steps = itertools.cycle([publish, publish, publish, publish_in_order])
     load.every(0.5, "publisher", lambda: next(steps)())
     return [*(f"topics: received from {queue}" for queue in subscriptions), "ledger: filtered"]

@@ -1,6 +1,9 @@
 """What operators and deployments do during the soak. Each function sets up one job, and names what it must achieve."""
+import ctypes
 import itertools
 import json
+import os
+import re
 import signal
 
 from clients import Interrupted, Refused, arn_of, url_of
@@ -9,6 +12,32 @@ from workload import digest_of, wait_for
 
 BACKUPS_KEPT = 2
 RESTARTING = 3  # the node that is stopped all through the run
+PR_SET_CHILD_SUBREAPER = 36
+
+
+def adopt_nodes():
+    """The nodes that start from now on become children of this process, which can then get their exit status."""
+    assert ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0))) == 0
+
+
+def metric(node, name):
+    found = re.search(rf"^quern_{name} (\d+)$", fetch(node.url() + "/metrics")[1], re.M)
+    return found and int(found[1])
+
+
+def check_damage(load, node):
+    wait_for(lambda: metric(node, "damage_found_total") is not None, f"{node.host} shows its metrics")
+    if (damage := metric(node, "damage_found_total")) != 0:
+        load.failures.append(f"{node.host}: damage_found_total is {damage}")
+
+
+def stop_node(load, node, number):
+    check_damage(load, node)  # the count begins again with each start
+    pid = node.pid()
+    node.stop(number)
+    status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    if status != (0 if number == signal.SIGTERM else -number):
+        load.failures.append(f"{node.host}: exit status {status} after {number.name}")
 
 
 def refuses(code, request):
@@ -169,7 +198,7 @@ def restarts(load, period):
         node = load.site.nodes[1 if next(turns) == 0 else RESTARTING - 1]
         number, feature = next(signals)
         assert all(one.pid() for one in load.site.nodes), "a node has ended by itself"
-        node.stop(number)
+        stop_node(load, node, number)
         load.sending_ends.wait(period / 8)
         node.start()
         wait_for(lambda: fetch(node.url() + "/ready")[0] == 200, f"{node.host} is ready again")

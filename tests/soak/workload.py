@@ -53,6 +53,16 @@ def wait_for(reached, what):
     return result
 
 
+def take_batch(response, size, confirm, may_be_refused=False):
+    """Confirms the positions of the entries that succeeded. Their IDs must be their positions."""
+    done, failed = [int(one["Id"]) for one in response.get("Successful", [])], response.get("Failed", [])
+    assert sorted(done + [int(one["Id"]) for one in failed]) == list(range(size)), response
+    confirm(done)
+    assert may_be_refused or not any(one["SenderFault"] for one in failed), failed
+    if not all(one["SenderFault"] for one in failed):
+        raise Interrupted(f"entries of a batch failed: {failed}")
+
+
 class Activity(threading.Thread):
     """Runs `step` once per period until `ending` is set. After a stall it makes up at most ten seconds."""
 
@@ -135,7 +145,7 @@ class Workload:
         return key, json.dumps({"key": key, **members, "filling": filling}, separators=(",", ":"))
 
     def send(self, client, queue, count=1, size=None, **options):
-        """Sends one message, or a batch. Returns the ledger's entries."""
+        """Sends one message, or a batch. Returns the ledger's entries, which are all acknowledged."""
         entries, messages = [], []
         group = options.get("MessageGroupId") if queue.endswith(".fifo") else None
         for _ in range(count):
@@ -147,18 +157,17 @@ class Workload:
             client.call("SendMessage", QueueUrl=url_of(queue), **messages[0])
             self.ledger.acknowledge(entries)
         else:
-            self.ledger.acknowledge([entries[i] for i in self.batch(client, "SendMessageBatch", queue, messages)])
+            self.batch(client, "SendMessageBatch", queue, messages,
+                       lambda done: self.ledger.acknowledge([entries[i] for i in done]))
             self.count("batches sent")
         self.count(f"sent: {client.protocol}", count)
         return entries
 
-    def batch(self, client, action, queue, entries):
-        """Returns the positions of the entries that succeeded. Only an expired lease is the client's fault."""
+    def batch(self, client, action, queue, entries, confirm):
+        """Only an expired lease is the client's fault."""
         numbered = [{"Id": str(i), **entry} for i, entry in enumerate(entries)]
         response = client.call(action, QueueUrl=url_of(queue), Entries=numbered)
-        for failed in response.get("Failed", []):
-            assert not failed["SenderFault"] or action == "DeleteMessageBatch" and queue.endswith(".fifo"), failed
-        return [int(one["Id"]) for one in response.get("Successful", [])]
+        take_batch(response, len(entries), confirm, action == "DeleteMessageBatch" and queue.endswith(".fifo"))
 
     def receive(self, client, queue, wait=1, lease=LEASE, most=10):
         """Returns the receipts, by delivery."""
@@ -177,8 +186,8 @@ class Workload:
             client.call("DeleteMessage", QueueUrl=url_of(queue), ReceiptHandle=receipts[deliveries[0]])
             self.ledger.confirm_delete(deliveries)
         elif deliveries:
-            done = self.batch(client, "DeleteMessageBatch", queue, [{"ReceiptHandle": r} for r in receipts.values()])
-            self.ledger.confirm_delete([deliveries[i] for i in done])
+            self.batch(client, "DeleteMessageBatch", queue, [{"ReceiptHandle": r} for r in receipts.values()],
+                       lambda done: self.ledger.confirm_delete([deliveries[i] for i in done]))
 
     def change_visibility(self, client, queue, delivery, receipt, lease):
         held_until, confirm = delivery.leased_until, self.ledger.begin_change(delivery, lease)
