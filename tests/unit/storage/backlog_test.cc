@@ -144,6 +144,7 @@ TEST_F(StoredBacklog, of_tiny_bodies_is_carried_over_in_steps_of_about_a_thousan
     constexpr uint32_t bodies = 8'000;
     ASSERT_TRUE(world.commit(*node, {create_group(2), entries(2, 1, 1, {std::string(bodies, 'x')})}));
     std::vector<BodyRef> live;
+    live.reserve(bodies);
     for (uint32_t i = 0; i < bodies; ++i) live.push_back({LogIndex(1), i, 1});
     bool done = false;
     node->carry_over(GroupId(2), live, [&](const Result<void>& carried) { done = carried.has_value(); });
