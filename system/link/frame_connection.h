@@ -27,7 +27,7 @@ public:
     virtual void on_closed(FrameConnection& connection, const Error& reason) = 0;
     // Asks whether memory may be taken for a frame that has begun, if it needs more than a connection holds anyway. If
     // it returns false, the frame is skipped, and comes without its body. It must neither close() nor destroy the
-    // connection.
+    // connection. Frames from a pipe (pipe.h) are in memory already, and are not announced.
     virtual bool on_frame_begins(FrameConnection&, size_t /*bytes*/) { return true; }
     // Reports that the connection holds less than before. It may do what on_frame() may.
     virtual void on_sent(FrameConnection&) {}
