@@ -87,8 +87,12 @@ void choose_drill(RunPlan& plan, uint64_t switches) {
             plan.snapshot_entries = std::min<int64_t>(plan.snapshot_entries, 2'000);
             break;
         // The drill checks latencies. A segment smaller than a batch of 4 MB has to grow for each, which takes two more
-        // syncs. Segments in production hold many such batches.
-        case Drill::hostile: plan.segment_kib = std::max<int64_t>(plan.segment_kib, int64_t{16} * 1024); break;
+        // syncs. Segments in production hold many such batches. And where a call takes little more than one slow sync,
+        // waiting for anybody else's already doubles it.
+        case Drill::hostile:
+            plan.segment_kib = std::max<int64_t>(plan.segment_kib, int64_t{16} * 1024);
+            plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
+            break;
         default: break;
     }
 }
