@@ -33,7 +33,7 @@ struct ReplicaEvidence {
     LogIndex stored{};  // up to here its log is durable and applied
     // What was committed a few seconds ago. Nodes respond at different moments, so only this can be demanded of all.
     LogIndex committed_earlier{};
-    bool is_complete = true;  // it needs no repair of its log, and no first snapshot
+    bool is_complete = true;  // it needs no repair of its log or its bodies, and no first snapshot
     Nodes voters{};           // as its log names them; empty: not reported
     Nodes old_voters{};       // during a joint consensus
 };

@@ -1,6 +1,7 @@
 #include "system/replica/group/group_bodies.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "system/base/planted/planted_bug.h"
 #include "system/base/tuning.h"
@@ -27,17 +28,24 @@ void GroupBodies::drop_unless_live(const std::vector<BodyRef>& bodies) {
 void GroupBodies::retain_live(LogIndex through) {
     const std::vector<BodyRef> live = this->live();
     std::erase_if(suspects_, [&live](const BodyRef& body) { return !std::ranges::binary_search(live, body); });
+    const std::set<BodyRef> known = host_.storage().missing_bodies(group_);
     host_.storage().retain_bodies(group_, BodyRef{}, BodyRef{through, UINT32_MAX, UINT32_MAX}, live);
+    std::ranges::set_difference(host_.storage().missing_bodies(group_), known,
+                                std::inserter(suspects_, suspects_.end()));
+    if (!suspects_.empty()) suspects_timer_.start(host_.env().clock.now(), [this] { judge_suspects(false); });
     repair_later();
 }
 
-void GroupBodies::suspect_missing(LogIndex log_end) {
-    suspects_ = host_.storage().missing_bodies(group_);
-    replay_end_ = log_end;
-}
-
-void GroupBodies::report_missing() {
-    if (suspects_.empty() || machine_.index() < replay_end_) return;
+// A snapshot also names bodies that were dropped after it was taken. So a missing one counts as damage only if its
+// message is still there when the replica has caught up. It must seem so twice, since a leader's first heartbeat does not
+// show how far behind it is.
+void GroupBodies::judge_suspects(bool was_caught_up) {
+    if (suspects_.empty()) return;
+    const bool is_caught_up = is_caught_up_();
+    if (!was_caught_up || !is_caught_up) {
+        return suspects_timer_.start(host_.env().clock.now() + host_.env().tuning.body_repair_pause / 4,
+                                     [this, is_caught_up] { judge_suspects(is_caught_up); });
+    }
     storage::report_damage(
         host_.env(), {"bodies", "bodies_missing", {.group = group_.value}},
         "group " + std::to_string(group_.value) + " lacks bodies of messages, fetching them from peers",
@@ -114,6 +122,7 @@ void GroupBodies::repair() {
     while (repairs_ < host_.env().tuning.chunks_at_once && ask_for_next()) ++repairs_;
     if (repairs_ > 0) return;
     asked_last_ = {};
+    lost_ = std::exchange(not_found_, 0);
     repair_later();
 }
 
@@ -146,8 +155,12 @@ void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Resul
                            Callback<void()> done) {
     std::vector<std::pair<BodyRef, Buffer>> wanted;
     for (size_t i = 0; i < bodies.size(); ++i) {
-        if (!found[i] || !host_.storage().missing_bodies(group_).contains(bodies[i])) continue;
-        wanted.emplace_back(bodies[i], std::move(*found[i]));
+        if (!host_.storage().missing_bodies(group_).contains(bodies[i])) continue;
+        if (found[i]) {
+            wanted.emplace_back(bodies[i], std::move(*found[i]));
+        } else {
+            ++not_found_;
+        }
     }
     if (wanted.empty()) return done();
     host_.storage().store_bodies(group_, std::move(wanted),

@@ -18,8 +18,16 @@ class PeerRepair;
 class GroupBodies {
 public:
     using Found = Callback<void(std::vector<Result<Buffer>>)>;
-    GroupBodies(GroupHost& host, GroupId group, StateMachine& machine, PeerRepair& repair)
-        : host_(host), group_(group), machine_(machine), repair_(repair), timer_(host.env().timers) {}
+    // `is_caught_up` says whether the replica has applied all that it knows its leader to have committed.
+    GroupBodies(GroupHost& host, GroupId group, StateMachine& machine, PeerRepair& repair,
+                Callback<bool()> is_caught_up)
+        : host_(host),
+          group_(group),
+          machine_(machine),
+          repair_(repair),
+          is_caught_up_(std::move(is_caught_up)),
+          suspects_timer_(host.env().timers),
+          timer_(host.env().timers) {}
 
     // Reads bodies as NodeStorage::read_bodies does, and asks peers for those that are damaged here. With `keep` it
     // also stores these here again; their messages must then be live.
@@ -36,13 +44,10 @@ public:
     // Drops stored bodies of entries up to `through` that the state does not need. None of these entries may be in the
     // log any more. Storage does not remember which bodies were dropped before a restart; the state does.
     void retain_live(LogIndex through);
-    // A snapshot also names bodies that were dropped after it was taken. So those that are missing at a start count as
-    // damage only if their messages outlast the replay of the log, which ends at `log_end`.
-    void suspect_missing(LogIndex log_end);
-    // Reports that damage once the log has been replayed.
-    void report_missing();
     // Begins to fetch the missing bodies, if there are any. Called after reads that may have found damage.
     void repair_later();
+    // Returns whether bodies are missing that a peer may have. Waiting does not help with those that no peer had.
+    bool awaits_repair() const { return host_.storage().missing_bodies(group_).size() > lost_; }
 
     void list_work(OpenWork& work) const {
         work.add("repairs of bodies", repairs_);
@@ -51,6 +56,7 @@ public:
 
 private:
     std::vector<BodyRef> live() const;  // sorted
+    void judge_suspects(bool was_caught_up);
     void repair();
     bool ask_for_next();
     void repaired(const std::vector<BodyRef>& bodies, std::vector<Result<Buffer>> found, Callback<void()> done);
@@ -60,12 +66,15 @@ private:
     StateMachine& machine_;
     PeerRepair& repair_;
     DroppedBodies dropped_while_gathering_;
-    std::set<BodyRef> suspects_;  // see suspect_missing()
-    LogIndex replay_end_;
+    Callback<bool()> is_caught_up_;
+    std::set<BodyRef> suspects_;  // were missing after a restore, and have not been reported
+    OwnedTimer suspects_timer_;
     OwnedTimer timer_;
     size_t repairs_ = 0;         // requests in flight, or being stored
     uint64_t repair_bytes_ = 0;  // of their bodies
     BodyRef asked_last_;         // the repair goes round, so that bodies which nobody has hold up no others
+    size_t not_found_ = 0;       // bodies that no peer has had in this round
+    size_t lost_ = 0;            // the same for the last whole round
     LifeGuard guard_;
 };
 

@@ -1,6 +1,7 @@
 // What a group's replica needs from its node.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "system/base/room.h"
@@ -26,8 +27,8 @@ public:
     virtual void send_snapshot(GroupReplica& group, NodeId peer) = 0;
     // Returns the other nodes that may host the same groups.
     virtual std::vector<NodeId> peer_nodes() const = 0;
-    // Returns the network's round trip to a node; zero if it is not known.
-    virtual Duration round_trip(NodeId) const { return Duration::zero(); }
+    // Returns the network's round trip to a node; nothing if there is no link to it.
+    virtual std::optional<Duration> round_trip(NodeId) const { return {}; }
     // Asks a peer for damaged data. `done` is called from the loop; the error is `unavailable` if the peer cannot be
     // reached.
     virtual void ask_peer(NodeId peer, const wire::RepairRequest& request,

@@ -19,7 +19,7 @@ GroupReplica::GroupReplica(GroupHost& host, Options options, StateMachine& machi
       activities_(host.observer(), host.self(), group()),
       repair_(host, *this),
       applier_(host, group(), machine, options_.initial, [this] { mark_dirty(); }),
-      bodies_(host, group(), machine, repair_),
+      bodies_(host, group(), machine, repair_, [this] { return is_caught_up(); }),
       snapshots_(host, group(), bodies_, repair_, activities_, [this](const raft::SnapshotMeta& taken) {
           raft_->compacted(taken);
           mark_dirty();
@@ -87,11 +87,11 @@ void GroupReplica::start_core(Callback<void(Result<void>)> ready) {
                   if (ReplicaObserver* observer = host_.observer())
                       observer->recovered(host_.self(), group(), restored);
                   raft_ = std::make_unique<raft::Raft>(options_.raft, std::move(restored), now());
-                  bodies_.suspect_missing(raft_->status().last);
                   set_state(State::running);
                   // Otherwise a leader could replace these entries unnoticed.
                   const storage::CommittedEntry committed = host_.storage().committed(group());
                   known_committed(committed.index, committed.term);
+                  commit_at_start_ = raft_->status().commit;
                   mark_dirty();
                   if (log_damaged()) repair_.start();
                   ready({});
@@ -125,6 +125,7 @@ void GroupReplica::receive(raft::Message message) {
     if (state_ != State::running || raft_->contradicted() || !has_room_for(message)) return;  // lost, as on a network
     if (ReplicaObserver* observer = host_.observer()) observer->message_arrives(host_.self(), message);
     raft_->set_lacks_bodies(lacks_bodies());
+    if (message.kind == raft::MessageKind::append_request) heard_commit_ = std::max(heard_commit_, message.commit);
     const bool was_recovering = raft_->recovering();
     raft_->step(std::move(message), now());
     if (raft_->contradicted()) stop_for_salvage();
@@ -154,9 +155,19 @@ Result<void> GroupReplica::propose_configuration(raft::Configuration configurati
 Duration GroupReplica::majority_round_trip() const {
     // quorum_value() finds the largest value that a majority reaches, so times are counted downwards.
     const uint64_t nearness = raft::quorum_value(raft_->configuration(), [this](NodeId voter) {
-        return static_cast<uint64_t>(INT64_MAX - host_.round_trip(voter).ns);
+        if (voter == host_.self()) return uint64_t{INT64_MAX};
+        const std::optional<Duration> round_trip = host_.round_trip(voter);
+        return static_cast<uint64_t>(round_trip ? INT64_MAX - round_trip->ns : 0);
     });
     return Duration{INT64_MAX - static_cast<int64_t>(nearness)};
+}
+
+// Only an entry of the present term shows that the leader knows all that is committed.
+bool GroupReplica::is_caught_up() const {
+    if (state_ != State::running) return false;
+    const raft::Status status = raft_->status();
+    return status.leader && applier_.meta().term == status.term &&
+           applier_.applied() >= std::max(heard_commit_, status.commit);
 }
 
 bool GroupReplica::is_idle() const {
@@ -267,7 +278,6 @@ void GroupReplica::persisted(Completion& completion) {
 
 void GroupReplica::apply_some(Instant until) {
     if (state_ != State::running) return;
-    bodies_.report_missing();
     // A snapshot beyond the durable entries would wait behind them, though it is what makes room for them. So when the
     // log runs out, entries are applied one at a time, and only once they are durable here.
     const bool log_runs_out = raft_->persisting() && !host_.storage().log_has_room_for(0);

@@ -132,6 +132,8 @@ public:
     void drop_body(const BodyRef& body) { body_hold().drop(body); }
     // True if bodies of live messages are known to be missing or damaged here.
     bool lacks_bodies() const { return !host_.storage().missing_bodies(group()).empty(); }
+    // Returns what was known to be committed when the replica started.
+    LogIndex commit_at_start() const { return commit_at_start_; }
     GroupBodies& bodies() { return bodies_; }
     // Reports to the observer that a snapshot is sent without this body, which is damaged.
     void note_left_out(const BodyRef& body);
@@ -146,7 +148,7 @@ public:
     std::vector<raft::PeerStatus> peers() const { return raft_->peers(); }
     StateMachine& machine() { return applier_.machine(); }
     const raft::Configuration& configuration() const { return raft_->configuration(); }
-    // Returns the network's round trip from here to the nearest majority of the voters.
+    // Returns the network's round trip from here to the nearest majority of the voters; very long if that is not known.
     Duration majority_round_trip() const;
 
     void list_work(OpenWork& work) const {
@@ -160,6 +162,7 @@ public:
     }
 
 private:
+    bool is_caught_up() const;
     // These are the states of a replica and the transitions between them:
     //
     //   loading_snapshot ────────────────────────────→ loading_log ─→ running ←─→ installing
@@ -200,6 +203,8 @@ private:
     State state_ = State::loading_snapshot;
     std::unique_ptr<raft::Raft> raft_;  // null until started()
     OwnedTimer timer_;
+    LogIndex commit_at_start_;
+    LogIndex heard_commit_;  // the highest that a leader has sent, whether or not this log reaches it
     bool dirty_ = false;
     raft::Status last_status_;
     Activities activities_;

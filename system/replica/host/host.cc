@@ -59,7 +59,7 @@ public:
     void call_couriers() override { couriers_.call_soon(); }
     void send_snapshot(GroupReplica& group, NodeId peer) override { snapshots_.send(group, peer); }
     std::vector<NodeId> peer_nodes() const override { return links_.nodes(); }
-    Duration round_trip(NodeId node) const override { return links_.round_trip(node); }
+    std::optional<Duration> round_trip(NodeId node) const override { return links_.round_trip(node); }
     void ask_peer(NodeId peer, const wire::RepairRequest& request,
                   Callback<void(Result<wire::RepairReply>)> done) override;
     void storage_failed(const Error& error) override;

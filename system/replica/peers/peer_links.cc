@@ -176,6 +176,12 @@ link::Link* PeerLinks::connected(NodeId peer) {
     return found != peers_.end() && found->second.link->up() ? found->second.link.get() : nullptr;
 }
 
+std::optional<Duration> PeerLinks::round_trip(NodeId node) const {
+    const auto found = peers_.find(node);
+    if (found == peers_.end() || !found->second.link->up()) return std::nullopt;
+    return found->second.answers.shortest();
+}
+
 std::vector<NodeId> PeerLinks::nodes() const {
     std::vector<NodeId> nodes;
     for (const auto& [id, peer] : peers_) nodes.push_back(id);

@@ -79,8 +79,8 @@ public:
     std::vector<NodeId> silent_since(Instant since) const;
     // Returns how long answers to pings take at worst, over all connected peers. A busy machine is late for everybody.
     Duration slowest_answer() const;
-    // Returns the network's round trip to a node; zero if it is not known.
-    Duration round_trip(NodeId node) const { return has(node) ? peers_.at(node).answers.shortest() : Duration::zero(); }
+    // Returns the network's round trip to a node; nothing if there is no link to it.
+    std::optional<Duration> round_trip(NodeId node) const;
     // Notes that a node has connected to this one. If it is a peer whose link is down, it is dialled at once.
     void session_began(NodeId node);
     // Notes that a connection which the peer had made to this node has ended.

@@ -12,6 +12,7 @@ struct DistantNodes : ClusterFixture {
     static ClusterShape distant_shape() {
         ClusterShape shape{.data_groups = 1, .snapshot_entries = 1'000'000, .segment_bytes = 8u << 20};
         shape.tuning.bodies_per_chunk = 1;
+        shape.payload_cache_bytes = 4096;  // else deleted bodies can still be read
         shape.disk.write.tail_per_million = shape.disk.sync.tail_per_million = 0;
         return shape;
     }
@@ -103,6 +104,36 @@ TEST_F(DistantNodes, a_send_to_a_hibernating_group_takes_one_round_trip) {
 
 TEST_F(DistantNodes, with_64_sends_in_flight_none_waits_long_for_earlier_entries) {
     EXPECT_LT(send_steadily(1000, round_trip / 64), 1.25);
+}
+
+TEST_F(DistantNodes, a_near_follower_that_is_down_does_not_hide_the_distance) {
+    Machine& leader = leading_machine();
+    Machine& near = *cluster.storage_machines()[cluster.storage_machines()[0] == &leader ? 1 : 0];
+    const Duration delay = Duration::microseconds(20);
+    world.fabric().set_link(leader.index(), near.index(), {.latency = {delay, {}, 0, {}}});
+    world.fabric().set_link(near.index(), leader.index(), {.latency = {delay, {}, 0, {}}});
+    world.run_for(Duration::seconds(3));
+    EXPECT_LT(replica_on(leader).majority_round_trip(), round_trip / 8);
+    near.kill();
+    world.run_for(Duration::seconds(1));
+    EXPECT_GE(replica_on(leader).majority_round_trip(), round_trip);
+}
+
+TEST_F(DistantNodes, a_rebuild_reports_no_damage_for_messages_that_are_deleted_meanwhile) {
+    Machine& follower = begin_rebuild();
+    wire::ReceiveRequest all;
+    all.messages_max = chunks;
+    const wire::Response received = client.call("orders", all).value();
+    wire::DeleteRequest deletion;
+    for (const auto& message : std::get<wire::ReceiveResponse>(received.body).messages)
+        deletion.receipts.push_back(message.receipt);
+    EXPECT_EQ(client.call("orders", deletion).value().error.code, ErrorCode::ok);
+    ASSERT_TRUE(world.run_until([&] { return replica_on(follower).lacks_bodies(); }, Duration::seconds(10)));
+    follower.kill();
+    follower.start();
+    world.run_for(Duration::seconds(10));
+    EXPECT_FALSE(replica_on(follower).lacks_bodies());
+    EXPECT_EQ(follower.env().metrics.counter("damage_found_total").value, 0U);
 }
 
 TEST_F(DistantNodes, a_rebuild_takes_far_fewer_round_trips_than_chunks) {

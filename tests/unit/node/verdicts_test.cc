@@ -1,4 +1,5 @@
 // What a cluster of whole nodes says of its health is true.
+#include "system/replica/host/monitor/reporter.h"
 #include "tests/unit/node/site.h"
 
 namespace quern::sim::site {
@@ -90,6 +91,65 @@ TEST_F(Verdicts, dead_letters_that_cannot_leave_are_reported_until_they_can) {
     ask("dead", wire::CreateQueueRequest{});
     world.run_for(Duration::seconds(40));
     EXPECT_EQ(problem("messages_stuck"), "");
+}
+
+TEST_F(Verdicts, a_restarted_node_at_once_demands_of_others_what_it_knows_to_be_committed) {
+    ask("jobs", wire::CreateQueueRequest{});
+    const wire::Response sent = ask("jobs", send_request("x"));
+    world.run_for(Duration::seconds(3));
+    machine(1).kill();
+    machine(1).start();
+    const auto replicas = [this] { return *cluster.host_on(machine(1))->reporter().health().evidence().replicas; };
+    const auto has_started = [&] {
+        const replica::ReplicaHost* host = cluster.host_on(machine(1));
+        return host != nullptr && host->groups().contains(sent.group) && replicas().contains(sent.group);
+    };
+    ASSERT_TRUE(world.run_until(has_started, Duration::seconds(5)));
+    EXPECT_GE(replicas().at(sent.group).committed_earlier, sent.index);
+}
+
+struct SlowRepair : Verdicts {
+    static ClusterShape slow_shape() {
+        ClusterShape shape{.balancers = 0, .data_groups = 1, .snapshot_entries = 10};
+        shape.tuning.body_repair_pause = Duration::seconds(30);
+        return shape;
+    }
+    SlowRepair() : Verdicts(slow_shape()) {}
+
+    // Stores some messages, and restarts these nodes without the bodies.
+    void lose_bodies(std::initializer_list<uint32_t> nodes) {
+        ask("jobs", wire::CreateQueueRequest{});
+        for (int i = 0; i < 25; ++i) ask("jobs", send_request("a body"));
+        world.run_for(Duration::seconds(3));
+        for (const uint32_t node : nodes) {
+            machine(node).kill();
+            for (const std::string& path : machine(node).disk().platter().paths()) {
+                if (!path.starts_with("bodies/")) continue;
+                ASSERT_TRUE(machine(node).disk().platter().remove(path).has_value());
+            }
+            machine(node).start();
+        }
+        world.run_for(Duration::seconds(10));
+    }
+};
+
+TEST_F(SlowRepair, a_node_that_lacks_bodies_does_not_count_until_it_has_fetched_them) {
+    lose_bodies({3});
+    EXPECT_FALSE(status().healthy);
+    EXPECT_EQ(page(1, "/safe-to-stop"),
+              "503 group 1 would have only 1 of its 3 voters: node 3 is still building or repairing its replica\n");
+    EXPECT_EQ(page(3, "/ready").substr(0, 3), "200");
+    world.run_for(Duration::seconds(30));
+    EXPECT_TRUE(status().healthy);
+    EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
+}
+
+TEST_F(SlowRepair, bodies_that_no_node_has_do_not_prevent_a_restart) {
+    lose_bodies({1, 2, 3});
+    EXPECT_EQ(page(1, "/safe-to-stop").substr(0, 3), "503");
+    world.run_for(Duration::seconds(30));
+    EXPECT_GT(machine(1).env().metrics.counter("damage_found_total").value, 0U);
+    EXPECT_EQ(page(1, "/safe-to-stop"), "200 safe to stop\n");
 }
 
 struct SingleReplicas : Verdicts {

@@ -44,12 +44,13 @@ metadata::Evidence NodeHealth::evidence() const {
     for (const auto& [id, replica] : groups_.replicas()) {
         if (!replica->started()) continue;
         const raft::Status status = replica->status();
-        replicas[id] = {.leader = status.leader,
-                        .stored = std::min(status.persisted, status.applied),
-                        .committed_earlier = earlier_commits_.contains(id) ? earlier_commits_.at(id) : LogIndex{},
-                        .is_complete = !status.recovering && !status.joining,
-                        .voters = sorted_with(replica->configuration().voters),
-                        .old_voters = sorted_with(replica->configuration().voters_old)};
+        replicas[id] = {
+            .leader = status.leader,
+            .stored = std::min(status.persisted, status.applied),
+            .committed_earlier = earlier_commits_.contains(id) ? earlier_commits_.at(id) : replica->commit_at_start(),
+            .is_complete = !status.recovering && !status.joining && !replica->bodies().awaits_repair(),
+            .voters = sorted_with(replica->configuration().voters),
+            .old_voters = sorted_with(replica->configuration().voters_old)};
     }
     return own;
 }
