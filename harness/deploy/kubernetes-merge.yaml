@@ -10,7 +10,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: quern-sim
-          image: quern-sim:0.2.0
+          image: quern-sim:0.3.0
           command: ["/bin/sh", "-c", "exec quern-sim merge /results/part-*.jsonl"]
           resources:   # 200,000 seeds take 1 GiB
             requests: {cpu: "1", memory: 2Gi}

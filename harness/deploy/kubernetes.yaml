@@ -19,7 +19,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: quern-sim
-          image: quern-sim:0.2.0
+          image: quern-sim:0.3.0
           command: ["/bin/sh", "-c"]
           args:
             - >-
