@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 
 #include "system/os/disk/data_path.h"
 #include "system/os/posix_error.h"
@@ -52,6 +53,23 @@ bool is_file(int folder, const dirent& entry) {
     return ::fstatat(folder, entry.d_name, &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(status.st_mode);
 }
 
+// The kernel grants a write lease only on a file that nobody else has open.
+bool is_only_user(int file) {
+    return ::fcntl(file, F_SETSIG, SIGURG) == 0 &&  // a broken lease would otherwise end the process with SIGIO
+           ::fcntl(file, F_SETLEASE, F_WRLCK) == 0 && ::fcntl(file, F_SETLEASE, F_UNLCK) == 0;
+}
+
+// Freeing many blocks at once holds up the WAL's writes, above all on a file system that discards them.
+void free_in_steps(int file) {
+    constexpr off_t step_bytes = 2 << 20;
+    struct stat status {};
+    if (::fstat(file, &status) != 0 || status.st_nlink > 0 || status.st_size <= step_bytes || !is_only_user(file))
+        return;
+    for (off_t size = status.st_size - step_bytes; size > 0; size -= step_bytes) {
+        if (::ftruncate(file, size) != 0) return;
+    }
+}
+
 }  // namespace
 
 Result<int> open_file(int root, const std::string& path, OpenMode mode) {
@@ -77,8 +95,13 @@ Result<void> rename_file(int root, const std::string& from, const std::string& t
 }
 
 Result<void> remove_file(int root, const std::string& path) {
-    if (::unlinkat(root, path.c_str(), 0) != 0) return failure_at(errno, "remove", path);
-    return {};
+    const int file = ::openat(root, path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    Result<void> removed;
+    if (::unlinkat(root, path.c_str(), 0) != 0) removed = failure_at(errno, "remove", path);
+    if (file < 0) return removed;
+    free_in_steps(file);
+    ::close(file);
+    return removed;
 }
 
 Result<std::vector<std::string>> list_folder(int root, const std::string& folder) {

@@ -15,6 +15,7 @@ Result<int> open_file(int root, const std::string& path, OpenMode mode);
 // Opens a file that exists for writes past the page cache. Returns -1 if that is not possible.
 int open_direct(int root, const std::string& path);
 Result<void> rename_file(int root, const std::string& from, const std::string& to);
+// Removes the name at once. The blocks of a large file are freed in steps, unless it has another name or is open.
 Result<void> remove_file(int root, const std::string& path);
 // Lists the files of a folder (no folders), sorted, without the lock file.
 Result<std::vector<std::string>> list_folder(int root, const std::string& folder);
