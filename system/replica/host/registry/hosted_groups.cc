@@ -127,7 +127,8 @@ GroupReplica::Options HostedGroups::group_options(GroupId group, const Uuid& inc
     options.raft.late_timer_grace = tuning.late_timer_grace;
     options.raft.faults = &host_.env().faults;
     options.incarnation = group == metadata_group ? metadata_incarnation(options_.cluster) : incarnation;
-    options.snapshot_entries = options_.snapshot_entries;
+    // A snapshot slows its replica, so those of a group should not take theirs at the same moment.
+    options.snapshot_entries = options_.snapshot_entries - options_.self.value % 8 * (options_.snapshot_entries / 64);
     return options;
 }
 
