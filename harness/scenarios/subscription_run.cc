@@ -22,6 +22,7 @@ SubscriptionRun::SubscriptionRun(const Script& script)
     : Workload(script),
       client_(add_client_machine(client_numbers::subscriber), planned_options()),
       subscriber_(client_, draw(bed_.plan().seed, Concern::features, 0, 3),
+                  bed_.cluster().shape().tuning.requests_per_connection_max,
                   [this](const char* invariant, std::string text) { bed_.found(invariant, std::move(text)); }) {}
 
 bool SubscriptionRun::prepare() {

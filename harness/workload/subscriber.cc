@@ -2,10 +2,16 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace quern::harness {
 
-Subscriber::Subscriber(client::Client& client, uint64_t seed, Found found)
-    : client_(client), random_(seed), found_(std::move(found)), credit_(1 + random_.below(2)) {}
+// Each unused credit is a long poll, and the polls must leave room on the connection for a delete.
+Subscriber::Subscriber(client::Client& client, uint64_t seed, size_t requests_max, Found found)
+    : client_(client),
+      random_(seed),
+      found_(std::move(found)),
+      credit_(std::clamp<size_t>(requests_max - 1, 1, 1 + random_.below(2))) {}
 
 void Subscriber::start() {
     subscription_.emplace(client_, client::SubscriptionOptions{queue, credit_, 12, 3000, random_.chance(2, 3)},

@@ -15,8 +15,8 @@ public:
     static constexpr const char* queue = "push.fifo";
 
     using Found = Callback<void(const char* invariant, std::string text)>;
-    // `client` must outlive this object.
-    Subscriber(client::Client& client, uint64_t seed, Found found);
+    // `client` must outlive this object. Its connection takes `requests_max` requests at once.
+    Subscriber(client::Client& client, uint64_t seed, size_t requests_max, Found found);
     void start();
     // From now on it sends nothing, and finishes each message quickly.
     void finish() { finishing_ = true; }
