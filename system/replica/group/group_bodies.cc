@@ -163,6 +163,7 @@ void GroupBodies::repaired(const std::vector<BodyRef>& bodies, std::vector<Resul
         }
     }
     if (wanted.empty()) return done();
+    lost_ = 0;  // a peer that could not be reached may be back
     host_.storage().store_bodies(group_, std::move(wanted),
                                  guard_.wrap([done = std::move(done)](const Result<void>&) mutable { done(); }));
 }

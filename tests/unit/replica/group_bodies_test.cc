@@ -91,6 +91,30 @@ TEST_F(GroupBodiesTest, bodies_that_nobody_has_hold_up_no_others) {
     EXPECT_TRUE(storage().stores_body(group, sent[1]));
 }
 
+TEST_F(GroupBodiesTest, bodies_that_nobody_had_are_awaited_again_once_a_peer_has_one) {
+    ASSERT_TRUE(spoil("bodies/", 'b'));
+    ASSERT_EQ(read(sent[1]), "corrupt");
+    for (uint32_t offset = 1; offset <= 20'000; ++offset) state.messages.push_back({sent[2].index, offset, 1});
+    life->answer = [](const Life::Question&) { return wire::RepairReply{}; };
+    GroupBodies& bodies = life->group->bodies();
+    bodies.retain_live(sent[2].index);
+    EXPECT_TRUE(bodies.awaits_repair());
+    run(Duration::milliseconds(1'500));
+    EXPECT_FALSE(bodies.awaits_repair());
+    bool was_awaited = false;
+    life->answer = [&](const Life::Question&) {
+        was_awaited = was_awaited || bodies.awaits_repair();
+        wire::RepairReply reply;
+        reply.bodies = {sent[1]};
+        reply.contents = {Buffer::copy_of(content('b'))};
+        return reply;
+    };
+    run(Duration::seconds(2));
+    life->answer = {};
+    EXPECT_TRUE(was_awaited);
+    EXPECT_FALSE(bodies.awaits_repair());
+}
+
 struct RestartWithoutBodies : GroupBodiesTest {
     // Loses all stored bodies, and returns how many count as damage after a start whose log removes `removed`.
     uint64_t damage_after_restart(const std::vector<BodyRef>& removed) {
