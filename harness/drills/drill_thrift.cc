@@ -44,7 +44,19 @@ void check_log_is_closed(const GroupDrill& drill) {
     drill.ground.expect("R18", "each log at rest ends with an empty batch", Duration::seconds(1), all_closed);
 }
 
+// A snapshot has to read the messages that earlier clients left in the log, if they are no longer cached.
+void carry_over_old_messages(const GroupDrill& drill) {
+    for (const sim::Machine* machine : drill.bed.cluster().storage_machines()) {
+        const replica::ReplicaHost* host = drill.bed.cluster().host_on(*machine);
+        if (host == nullptr) continue;
+        for (const auto& [group, replica] : host->groups()) {
+            if (replica->started()) replica->take_snapshot();
+        }
+    }
+}
+
 void judge_steady_load(const GroupDrill& drill) {
+    carry_over_old_messages(drill);
     // Faults may have emptied a cache. The next look at an idle client then reads its user once.
     drill.supervisor.wait(drill.bed.cluster().shape().tuning.progress_interval);
     SteadyLoad& steady = drill.ground.load(drill.ground.calm(), DrillGround::usual_interval, 256);
