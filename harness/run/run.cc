@@ -33,20 +33,30 @@ Run::Run(const RunPlan& plan, RunOptions options)
 
 RunResult Run::execute() {
     bed_.clock().bound_events(event_bounds_of(plan_));
+    if (options_.state) {
+        bed_.clock().when_stopped([this] {
+            bed_.world().trace().keep(0);
+            report_state();
+        });
+    }
     const bool whole = come_up() && prepare() && work_under_faults() && (plan_.stop_ms > 0 || (settle() && drill()));
     if (whole) judge_history(bed_, faults_.faults());
     bed_.history().ended_ns = bed_.now().ns;
     if (whole && plan_.stop_ms == 0) scrub_and_restore();
-    sim::Cluster* last = &bed_.cluster();
-    for (const auto& workload : workloads_) {
-        if (workload->new_cluster() != nullptr) last = workload->new_cluster();
-    }
-    if (options_.state) options_.state(describe_state(bed_.world(), *last));
+    report_state();
     CheckOptions outside = check_options(plan_, faults_.faults());
     outside.drain_ms = plan_.settle_ms;  // the run has judged this itself
     if (options_.history) options_.history(bed_.history(), outside);
     bed_.world().trace().keep(0);  // tearing the world down is no part of the story
     return result();
+}
+
+void Run::report_state() {
+    sim::Cluster* last = &bed_.cluster();
+    for (const auto& workload : workloads_) {
+        if (workload->new_cluster() != nullptr) last = workload->new_cluster();
+    }
+    if (options_.state) std::exchange(options_.state, nullptr)(describe_state(bed_.world(), *last));
 }
 
 // --- phases -------------------------------------------------------------------------------------------

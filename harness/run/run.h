@@ -30,6 +30,9 @@ public:
     RunResult execute();
 
 private:
+    // Reports the state of all nodes, if the options ask for it and it has not been reported.
+    void report_state();
+
     // The phases, in order. Each returns false if the run is over.
     bool come_up();
     bool prepare();

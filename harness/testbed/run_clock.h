@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/audit/run_options.h"
 #include "harness/audit/turn_steps.h"
@@ -29,6 +30,9 @@ public:
     // Ends the run with the violation "hang" once it exceeds a bound. Without this call there are none.
     void bound_events(const EventBounds& bounds);
 
+    // Calls `what` at the moment the run is cut short. Scripts go on to their ends after that, without time passing.
+    void when_stopped(Callback<void()> what) { when_stopped_ = std::move(what); }
+
     // Returns whether the run may go on.
     bool time_left() { return world_.now().ns < options_.until_ns && !stopped(); }
     // Runs the world until done() holds. Returns false if that took longer than `within`, or the run is over.
@@ -48,6 +52,7 @@ private:
     sim::World& world_;
     Verdict& verdict_;
     RunOptions& options_;
+    Callback<void()> when_stopped_;
     bool until_word_seen_ = false;  // the text that ends the run was in the story
     size_t instants_passed_ = 0;
     bool ended_at_instant_ = false;
@@ -72,6 +77,7 @@ bool RunClock::run_until(Predicate done, Duration within) {
     };
     const bool met = world_.run_until(ends, most);
     running_scheduler = nullptr;
+    if (when_stopped_ && !time_left()) std::exchange(when_stopped_, nullptr)();
     return met && !stopped();
 }
 

@@ -83,5 +83,20 @@ TEST(Until, stops_at_an_event_or_a_word) {
     EXPECT_EQ(stopped.begun_ns, 0);
 }
 
+TEST(Until, shows_nothing_that_a_drill_does_after_the_stop) {
+    RunPlan plan;
+    plan.chaos_ms = 100;
+    plan.drill = 15;  // it ends by restarting a node
+    RunOptions options;
+    options.until_word = "each log at rest";
+    std::string state, last_line;
+    options.state = [&state](const std::string& text) { state = text; };
+    options.story = [&last_line](const std::string& line) { last_line = line; };
+    run(plan, std::move(options));
+    EXPECT_NE(last_line.find("each log at rest"), std::string::npos) << last_line;
+    EXPECT_NE(state.find("s3: life 1"), std::string::npos) << state;
+    EXPECT_EQ(state.find("life 2"), std::string::npos) << state;
+}
+
 }  // namespace
 }  // namespace quern::harness
