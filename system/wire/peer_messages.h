@@ -206,6 +206,7 @@ struct WatchAnswer {
     std::vector<std::string> balancers{};
     bool balancers_complete = false;      // false: the leader is new, and may not have heard of all
     std::vector<QueueId> need_courier{};  // only this balancer is told of them
+    metadata::Nodes voters{};             // of group 0, while it moves; they may differ from both lists of its record
 };
 struct QueueListAnswer {
     std::vector<metadata::QueueRecord> records;

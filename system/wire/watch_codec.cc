@@ -77,8 +77,10 @@ Offset<fb::WatchAnswer> make_watch(FlatBufferBuilder& builder, const WatchAnswer
     const auto groups = make_tables<fb::GroupRecord>(builder, answer.groups, make_group);
     const auto balancers = make_addresses(builder, answer.balancers);
     const auto need_courier = make_ids(builder, answer.need_courier);
+    const auto voters = answer.voters.empty() ? 0 : make_nodes(builder, answer.voters);
     return fb::CreateWatchAnswer(builder, answer.reset, changes, nodes, groups, answer.more, answer.names_kept_since.ms,
-                                 answer.names_freed_until.ms, balancers, answer.balancers_complete, need_courier);
+                                 answer.names_freed_until.ms, balancers, answer.balancers_complete, need_courier,
+                                 voters);
 }
 
 WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
@@ -93,6 +95,7 @@ WatchAnswer read_watch(Reader& reader, const fb::WatchAnswer& from) {
     answer.balancers = read_addresses(reader, from.balancers());
     answer.balancers_complete = from.balancers_complete();
     answer.need_courier = reader.ids<QueueId>(from.need_courier());
+    answer.voters = read_nodes(reader, from.voters());
     return answer;
 }
 

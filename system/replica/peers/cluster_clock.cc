@@ -7,12 +7,7 @@
 namespace quern::replica {
 
 ClusterClock::ClusterClock(const Options& options, NodeId self, std::vector<NodeId> voters)
-    : options_(options), self_(self), voters_(std::move(voters)) {}
-
-void ClusterClock::set_voters(std::vector<NodeId> voters, std::vector<NodeId> next_voters) {
-    voters_ = std::move(voters);
-    next_voters_ = std::move(next_voters);
-}
+    : options_(options), self_(self), voters_{std::move(voters)} {}
 
 void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const WallReading& wall,
                           const wire::TimeReport& report) {
@@ -27,8 +22,10 @@ void ClusterClock::sample(NodeId peer, Instant asked, Instant answered, const Wa
 void ClusterClock::own(Instant now, const WallReading& wall) { sample(self_, now, now, wall); }
 
 std::optional<int64_t> ClusterClock::agreed_offset(Instant now) const {
-    const std::optional<int64_t> offset = agreed_offset(voters_, now);
-    return offset || next_voters_.empty() ? offset : agreed_offset(next_voters_, now);
+    for (const std::vector<NodeId>& voters : voters_) {
+        if (const std::optional<int64_t> offset = agreed_offset(voters, now)) return offset;
+    }
+    return std::nullopt;
 }
 
 std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& voters, Instant now) const {
@@ -71,7 +68,8 @@ std::optional<int64_t> ClusterClock::agreed_offset(const std::vector<NodeId>& vo
 bool ClusterClock::own_clock_agrees(Instant now) const {
     const std::optional<int64_t> agreed = agreed_offset(now);
     if (!agreed || !samples_.contains(self_)) return false;
-    if (std::ranges::count(voters_, self_) + std::ranges::count(next_voters_, self_) == 0) return true;
+    if (std::ranges::none_of(voters_, [this](const auto& voters) { return std::ranges::count(voters, self_) > 0; }))
+        return true;
     const Sample& own = samples_.at(self_);
     const int64_t widen = (now - own.taken).ns / 1'000'000 * options_.drift_ppm;
     return own.low_ns - widen <= *agreed && *agreed <= own.high_ns + widen;
@@ -86,7 +84,7 @@ Duration ClusterClock::own_offset(Instant now) const {
     const auto middle = [](const Sample& sample) { return std::midpoint(sample.low_ns, sample.high_ns); };
     std::vector<int64_t> middles;
     for (const auto& [peer, sample] : samples_) {
-        if (now - sample.taken <= options_.sample_age_max && std::ranges::count(voters_, peer) > 0)
+        if (now - sample.taken <= options_.sample_age_max && std::ranges::count(voters_.front(), peer) > 0)
             middles.push_back(middle(sample));
     }
     if (middles.empty() || !samples_.contains(self_)) return {};

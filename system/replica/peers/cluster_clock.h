@@ -29,9 +29,9 @@ public:
     };
     // The clocks of `voters` count, whether or not `self` is one of them.
     ClusterClock(const Options& options, NodeId self, std::vector<NodeId> voters);
-    // Sets whose clocks count. While they change, a majority of either list is enough: the change needs a time to end,
-    // and the old ones may be gone by then.
-    void set_voters(std::vector<NodeId> voters, std::vector<NodeId> next_voters);
+    // Sets whose clocks count, the settled voters first. While they change, a majority of any list is enough: the change
+    // needs a time to end, and the old ones may be gone by then.
+    void set_voters(std::vector<std::vector<NodeId>> lists) { voters_ = std::move(lists); }
     void forget(NodeId peer) {
         samples_.erase(peer);
         correction_.forget(peer);
@@ -70,8 +70,7 @@ private:
 
     Options options_;
     NodeId self_;
-    std::vector<NodeId> voters_;
-    std::vector<NodeId> next_voters_;
+    std::vector<std::vector<NodeId>> voters_;  // at least one list
     std::map<NodeId, Sample> samples_;
     TimeCorrection correction_;
     Instant agreed_at_;

@@ -265,9 +265,10 @@ void CatalogueService::answer_now(const wire::Query& query, QueryDone& done) con
 
 namespace {
 
-void answer_watch(const metadata::Catalogue& catalogue, const Tuning& tuning, const wire::Watch& watch,
-                  wire::QueryReply& reply) {
+void answer_watch(const metadata::Catalogue& catalogue, const raft::Configuration& members, const Tuning& tuning,
+                  const wire::Watch& watch, wire::QueryReply& reply) {
     wire::WatchAnswer answer;
+    if (!catalogue.groups().empty() && !catalogue.groups().front().target.empty()) answer.voters = members.voters;
     auto changes = catalogue.changes_since(watch.since, tuning.changes_per_answer_max);
     answer.reset = !changes || !watch.since;
     if (changes && watch.since) {
@@ -336,7 +337,7 @@ void CatalogueService::answer(const wire::Query& query, wire::QueryReply& reply)
         reply.answer = wire::UserAnswer{
             copy(user->id ? catalogue_.find_user(user->id) : catalogue_.find_user_by_key(user->key_id))};
     } else if (auto* watch = std::get_if<wire::Watch>(&query)) {
-        answer_watch(catalogue_, tuning, *watch, reply);
+        answer_watch(catalogue_, replica_->configuration(), tuning, *watch, reply);
     } else if (auto* list = std::get_if<wire::ListQueues>(&query)) {
         wire::QueueListAnswer answer;
         const size_t count = std::min<size_t>(std::max<uint32_t>(list->count_max, 1), tuning.queues_per_answer_max);

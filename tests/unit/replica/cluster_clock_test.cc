@@ -77,13 +77,13 @@ TEST(ClusterClock, counts_only_voters_and_either_list_while_they_change) {
     clock.own(now, reading(Duration::zero()));
     for (const uint32_t id : {1u, 5u}) clock.sample(NodeId(id), now, now, reading(Duration::zero()));
     EXPECT_FALSE(clock.knows_time(now)) << "only one of the three is a voter";
-    clock.set_voters(first(3), next);
+    clock.set_voters({first(3), next});
     EXPECT_TRUE(clock.knows_time(now));
     clock.forget(NodeId(5));
     EXPECT_FALSE(clock.knows_time(now)) << "one of each list is no majority";
     clock.sample(NodeId(2), now, now, reading(Duration::zero()));
     EXPECT_TRUE(clock.knows_time(now));
-    clock.set_voters(next, {});
+    clock.set_voters({next, {}});
     EXPECT_FALSE(clock.knows_time(now));
 }
 

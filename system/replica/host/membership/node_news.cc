@@ -7,7 +7,9 @@ namespace quern::replica {
 
 void NodeNews::follow_view() {
     if (const metadata::GroupRecord* record = view_.group(metadata_group)) {
-        links_.clock().set_voters(record->replicas, record->target);
+        // A target that was replaced may have come into force, and the group may be stuck with those voters.
+        links_.clock().set_voters(
+            {record->replicas, record->target, record->target.empty() ? metadata::Nodes() : view_.interim_voters()});
     }
     set_links();
     file_.set(view_.node_list());

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "system/base/limits.h"
 
@@ -53,6 +54,7 @@ bool ClusterView::take(const metadata::Catalogue& catalogue) {
 
 bool ClusterView::take(const wire::QueryReply& reply, const wire::WatchAnswer& answer) {
     bool changed = take(answer.nodes);
+    changed |= std::exchange(interim_voters_, answer.voters) != answer.voters;
     for (const metadata::GroupRecord& group : answer.groups) changed |= take(group);
     for (const metadata::Change& change : answer.changes) {
         if (const auto* node = std::get_if<metadata::NodeRecord>(&change.record)) changed |= take(*node);

@@ -29,6 +29,8 @@ public:
     const std::map<GroupId, metadata::GroupRecord>& groups() const { return groups_; }
     const metadata::NodeRecord* node(NodeId id) const;     // null: not known
     const metadata::GroupRecord* group(GroupId id) const;  // likewise
+    // Returns the voters of group 0 as its leader last named them; empty if it was not moving.
+    const metadata::Nodes& interim_voters() const { return interim_voters_; }
     // No record is older than the catalogue was at this version.
     CatalogueVersion version() const { return version_; }
     CatalogueVersion policy_version() const { return policy_version_; }
@@ -41,6 +43,7 @@ private:
 
     std::map<NodeId, metadata::NodeRecord> nodes_;
     std::map<GroupId, metadata::GroupRecord> groups_;
+    metadata::Nodes interim_voters_;
     CatalogueVersion version_;
     CatalogueVersion policy_version_;
     uint32_t level_ = fixed_level;
