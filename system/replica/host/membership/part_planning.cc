@@ -1,5 +1,6 @@
 #include "system/replica/host/membership/part_planning.h"
 
+#include <algorithm>
 #include <set>
 
 namespace quern::replica {
@@ -32,6 +33,14 @@ void PartPlanning::plan(const metadata::Catalogue& catalogue, const metadata::Pl
                         const Tuning& tuning, metadata::Plan& plan) {
     const std::set<QueueId> ids = queues_of_concern(catalogue, input.loads);
     std::erase_if(seen_, [&](const auto& seen) { return !ids.contains(seen.first); });
+    // No backup can begin during an attempt to end a part, so the pause before the next ones starts when all are over.
+    const auto is_in_progress = [&catalogue](const auto& tried) {
+        const metadata::QueueRecord* part = catalogue.find_queue(tried.first);
+        return part != nullptr && part->move;
+    };
+    if (std::ranges::any_of(tried_, is_in_progress)) {
+        for (auto& [part, since] : tried_) since = now;
+    }
     std::erase_if(tried_, [&](const auto& tried) { return now - tried.second >= tuning.part_closing_time; });
     std::vector<metadata::PartedQueue> queues;
     for (const QueueId id : ids) {

@@ -25,7 +25,7 @@ private:
     };
 
     std::map<QueueId, Seen> seen_;      // queues that have parts, or are busy and may get some
-    std::map<QueueId, Instant> tried_;  // these parts were to end, and were not empty
+    std::map<QueueId, Instant> tried_;  // parts that were to end, and when their pause began
 };
 
 }  // namespace quern::replica
