@@ -87,7 +87,7 @@ void DiskFiller::start(Duration /*length*/) {
 }
 
 void DiskFiller::fill_during_faults() {
-    if (sizes_.empty()) return;
+    if (stopped_) return;
     after(Duration::milliseconds(100), 0, [this] { fill_during_faults(); });
     if (call_ && !call_->answer()) return;
     const bool is_full = call_ && call_->answer()->error.code == ErrorCode::insufficient_storage;
@@ -97,6 +97,7 @@ void DiskFiller::fill_during_faults() {
 }
 
 void DiskFiller::stop() {
+    stopped_ = true;
     if (!sizes_.empty()) restore_disks();
 }
 

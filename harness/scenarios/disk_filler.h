@@ -29,6 +29,7 @@ private:
     std::vector<std::pair<sim::Machine*, uint64_t>> sizes_;
     size_t window_ = 0;
     std::optional<AwaitedCall> call_;
+    bool stopped_ = false;
 };
 
 }  // namespace quern::harness
