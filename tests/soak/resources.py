@@ -47,7 +47,7 @@ def sample_node(node):
 
 
 def filling_tables_mib(sample):
-    """What the tables may hold that take hours to fill at this rate (docs/reference/performance.md, "Memory"): 65,536
+    """What the tables may hold that take hours to fill at this rate ("Bounded tables" in limits.md): 65,536
     catalogue changes in 32 MiB, and 100,000 deleted names at about 1 KiB for both of their tables."""
     names = sum(sample["counts"].get(f"{kind} created and deleted", 0) for kind in ("queues", "topics"))
     return (min(sample["catalogue changes"], 65_536) * 512 + min(names, 100_000) * 1024) / MIB
