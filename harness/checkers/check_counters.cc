@@ -6,6 +6,7 @@
 
 #include "harness/checkers/checkers.h"
 #include "harness/checkers/checkers_internal.h"
+#include "harness/checkers/lease_times.h"
 
 namespace quern::harness {
 
@@ -48,7 +49,8 @@ struct IncarnationTally {
 
 class CounterCheck {
 public:
-    CounterCheck(const HistoryIndex& index, Verdict& verdict) : index_(index), verdict_(verdict) {}
+    CounterCheck(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict)
+        : index_(index), options_(options), verdict_(verdict) {}
 
     void run() {
         for (const Operation& op : index_.history().operations) count(op);
@@ -129,10 +131,20 @@ private:
         }
     }
 
+    // Once a lease has ended, a delayed duplicate of an earlier receive may take the message without any client seeing it
+    // (docs/concepts/guarantees.md, "Limits of idempotent retries").
+    bool may_follow_a_duplicate(const MessageStory& story, const OpPart& deletion) const {
+        if (index_.queue(story.queue).fifo || !index_.late_deletes(*deletion.op).may_ignore) return false;
+        return std::ranges::none_of(story.leases, [&](const OpPart& lease) {
+            return lease.seen().epoch == deletion.use().receipt.epoch &&
+                   applied_at_most(options_, *deletion.op) < ends_at_least(index_, options_, story, lease);
+        });
+    }
+
     void count_deletes(const MessageStory& story, IncarnationTally& incarnation) {
         const Operation* first = nullptr;
         for (const OpPart& part : story.deletes) {
-            const bool deleted = certainly_removed(index_, story, part);
+            const bool deleted = certainly_removed(index_, story, part) && !may_follow_a_duplicate(story, part);
             if (!deleted) count_if_late(story, part, incarnation);
             if (deleted && (first == nullptr || part.op->returned_ns < first->returned_ns)) first = part.op;
         }
@@ -227,6 +239,7 @@ private:
     }
 
     const HistoryIndex& index_;
+    const CheckOptions& options_;
     Verdict& verdict_;
     std::map<std::string, QueueTally> queues_;
     std::map<QueueId, IncarnationTally> incarnations_;
@@ -234,6 +247,8 @@ private:
 
 }  // namespace
 
-void check_counters(const HistoryIndex& index, Verdict& verdict) { CounterCheck(index, verdict).run(); }
+void check_counters(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict) {
+    CounterCheck(index, options, verdict).run();
+}
 
 }  // namespace quern::harness

@@ -204,7 +204,7 @@ void check_history(const HistoryIndex& index, const CheckOptions& options, Verdi
     check_deleted(index, verdict);
     check_leases(index, options, verdict);
     check_receipts(index, verdict);
-    check_counters(index, verdict);
+    check_counters(index, options, verdict);
     check_time(index, options, verdict);
     check_fences(index, verdict);
     const AttributeTimeline& timeline = index.timeline();

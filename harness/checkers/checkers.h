@@ -25,7 +25,7 @@ void check_leases(const HistoryIndex& index, const CheckOptions& options, Verdic
 // Q5: a stale receipt has no effect.
 void check_receipts(const HistoryIndex& index, Verdict& verdict);
 // Q14: the counters of every status agree with what clients did, and the queue never exceeds its maximum size (S).
-void check_counters(const HistoryIndex& index, Verdict& verdict);
+void check_counters(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Q15: judges delays, retention and cluster time itself.
 void check_time(const HistoryIndex& index, const CheckOptions& options, Verdict& verdict);
 // Q13 and Q18: a queue exists until somebody may have deleted it.

@@ -6,13 +6,16 @@
 
 namespace quern::harness {
 
+ClusterTime applied_at_most(const CheckOptions& options, const Operation& op) {
+    if (!op.is_sqs()) return op.at.time;
+    const int64_t started_ms = options.started_wall_ms_at(op.returned_ns);
+    if (started_ms == 0) return ClusterTime::never();
+    return ClusterTime{started_ms}.plus_ms(op.returned_ns / ms_ns + options.clock_slack_ms);
+}
+
 ClusterTime taken_at_most(const CheckOptions& options, const OpPart& lease) {
     const Operation& op = *lease.op;
-    if (op.is_sqs()) {
-        const int64_t started_ms = options.started_wall_ms_at(op.returned_ns);
-        if (started_ms == 0) return ClusterTime::never();
-        return ClusterTime{started_ms}.plus_ms(op.returned_ns / ms_ns + options.clock_slack_ms);
-    }
+    if (op.is_sqs()) return applied_at_most(options, op);
     if (lease.seen().epoch.value == 1) return lease.seen().first_received;
     if (op.visibility_ms < 0 || !op.attempt_id.empty()) return op.at.time;
     return std::min(op.at.time, lease.seen().leased_until.plus_ms(-op.visibility_ms));

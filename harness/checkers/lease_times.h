@@ -7,7 +7,8 @@
 
 namespace quern::harness {
 
-// Returns ClusterTime::never() if nothing is known.
+// Both return ClusterTime::never() if nothing is known.
+ClusterTime applied_at_most(const CheckOptions& options, const Operation& op);
 ClusterTime taken_at_most(const CheckOptions& options, const OpPart& lease);
 // Counts all attempts to change the lease. Returns 0 if nothing is known.
 ClusterTime ends_at_least(const HistoryIndex& index, const CheckOptions& options, const MessageStory& story,

@@ -55,5 +55,19 @@ TEST(LateDeleteChecks, a_status_counts_each_ignored_one_once) {
     }
 }
 
+TEST(LateDeleteChecks, a_duplicate_receive_can_make_a_delete_late_only_after_the_lease) {
+    for (const int64_t deleted_at : {500, 2'100}) {
+        WrittenHistory h;
+        h.send(10, "a", 1);
+        h.receive(20, "a", 1, 1);
+        h.remove(deleted_at, 1, 1);
+        Operation& status = h.add(OpKind::status, 5'000, 5'001);
+        status.counters = {.ready = 1, .live_bytes = 1, .sent = 1, .received = 2, .late_deletes_ignored = 1};
+        EXPECT_EQ(h.fails("Q14"), deleted_at < WrittenHistory::visibility) << h.words;
+        status.counters.late_deletes_ignored = 2;
+        EXPECT_TRUE(h.fails("Q14"));
+    }
+}
+
 }  // namespace
 }  // namespace quern::harness
