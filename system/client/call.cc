@@ -69,8 +69,9 @@ Duration Call::poll_wait() const {
 // Leaves a poll that is sent again only the rest of its wait. Otherwise its answer could come after the deadline.
 void Call::shorten_wait(Instant now) {
     auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
-    // The queue's own wait is not known here. It begins again as long as even the longest one would end in time.
+    // The queue's own wait is not known here. It begins again, with an upper bound if the longest one would end too late.
     if (receive == nullptr || (receive->wait_ms < 0 && now + poll_wait() < deadline_)) return;
+    if (receive->wait_ms < 0) receive->within_queue_wait = true;
     receive->wait_ms = std::clamp<int64_t>((wait_ends() - now).to_milliseconds() + 1, 0, poll_wait().to_milliseconds());
 }
 
@@ -314,7 +315,10 @@ void Call::go_on_in_parts(const wire::PartsResponse& told) {
     end_token();
     auto* receive = std::get_if<wire::ReceiveRequest>(&request_.operation);
     if (postponed_) receive->wait_ms = postponed_->wait_ms;
-    if (receive != nullptr && receive->wait_ms > 0) shorten_wait(now);
+    if (receive != nullptr && receive->wait_ms > 0) {
+        shorten_wait(now);
+        receive->wait_ms = receive->wait_ms_in(told.receive_wait_ms);
+    }
     request_.queue = {};
     options_.timeout = std::max(Duration::milliseconds(1), last_moment() - now);
     context_.call_in_parts(id_, {request_, contents_, std::move(done_), options_, outcome_.in_doubt()}, told);

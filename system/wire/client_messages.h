@@ -37,6 +37,12 @@ struct ReceiveRequest {
     // It takes nothing, and is answered with the number of ready messages. A receive should follow at once.
     bool question = false;
     std::string attempt{};  // FIFO: a receive with the same id gets the same messages, while their leases are unchanged
+    bool within_queue_wait = false;  // `wait_ms` is only an upper bound on the queue's receive wait
+
+    // Returns the wait in a queue with this receive wait.
+    int64_t wait_ms_in(int64_t queue_wait_ms) const {
+        return wait_ms < 0 || (within_queue_wait && queue_wait_ms < wait_ms) ? queue_wait_ms : wait_ms;
+    }
 };
 struct DeleteRequest {
     std::vector<ReceiptBytes> receipts;

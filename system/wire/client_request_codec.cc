@@ -21,9 +21,10 @@ EncodedOperation make_operation(FlatBufferBuilder& builder, const SendRequest& s
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const ReceiveRequest& receive) {
     const auto attempt = make_text_if_any(builder, receive.attempt);
-    return {fb::Operation::ReceiveRequest, fb::CreateReceiveRequest(builder, receive.messages_max, receive.wait_ms,
-                                                                    receive.visibility_ms, receive.question, attempt)
-                                               .Union()};
+    return {fb::Operation::ReceiveRequest,
+            fb::CreateReceiveRequest(builder, receive.messages_max, receive.wait_ms, receive.visibility_ms,
+                                     receive.question, attempt, receive.within_queue_wait)
+                .Union()};
 }
 
 EncodedOperation make_operation(FlatBufferBuilder& builder, const DeleteRequest& deletion) {
@@ -129,7 +130,8 @@ SendRequest read(Reader& reader, const fb::SendRequest& from, Pieces& contents) 
 ReceiveRequest read(Reader& reader, const fb::ReceiveRequest& from) {
     reader.require(from.wait_ms() >= -1, "a wait is negative");
     reader.require(from.visibility_ms() >= -1, "a visibility is negative");
-    return {from.messages_max(), from.wait_ms(), from.visibility_ms(), from.question(), reader.text(from.attempt())};
+    return {from.messages_max(),         from.wait_ms(),          from.visibility_ms(), from.question(),
+            reader.text(from.attempt()), from.within_queue_wait()};
 }
 
 DeleteRequest read(Reader& reader, const fb::DeleteRequest& from) {

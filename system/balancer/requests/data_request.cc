@@ -21,6 +21,13 @@ constexpr int64_t deletion_unheard_ms_max = metadata::MetadataCache::Options{}.l
 // How long the empty answer to a displaced poll is held back.
 constexpr Duration displaced_poll_pause = Duration::milliseconds(100);
 
+// Returns how long a receive may wait for messages in the granted queue.
+Duration wait_of(const wire::Request& receive, const Granted& granted) {
+    const int64_t wait_ms =
+        std::get<wire::ReceiveRequest>(receive.operation).wait_ms_in(granted.queue.attributes.receive_wait_ms);
+    return Duration::milliseconds(std::min(wait_ms, limits::poll_wait_ms_max));
+}
+
 // True if a receive was refused although an earlier attempt may have had leases, which have ended. The group then takes
 // an SDK's receive for a new one. Any other goes on without its token, and its refusal has no index.
 bool refuses_only_this_attempt(const wire::Request& request, const Answer& answer) {
@@ -155,10 +162,8 @@ void DataRequest::permitted(Result<Granted> granted) {
         return refuse(wire::client_too_old("message groups, which a FIFO queue needs"));
     }
     // A poll that leaves its wait to the queue may have taken it from an outdated record.
-    const int64_t wait_ms = granted->queue.attributes.receive_wait_ms;
-    if (poll_ && wait_ms != granted_.queue.attributes.receive_wait_ms &&
-        std::get<wire::ReceiveRequest>(arrived_.request.operation).wait_ms < 0) {
-        const Duration wait = Duration::milliseconds(wait_ms);
+    if (poll_ && wait_of(arrived_.request, *granted) != wait_of(arrived_.request, granted_)) {
+        const Duration wait = wait_of(arrived_.request, *granted);
         poll_wait_ = std::max(poll_wait_, wait);  // it may have waited already, and needs time for its next attempt
         call_.become_poll(arrived_.request, arrived_.came + wait, arrived_.deadline + poll_wait_);
     }
@@ -181,10 +186,9 @@ void DataRequest::refer_to(QueueId queue) {
 void DataRequest::plan_poll() {
     const auto* receive = std::get_if<wire::ReceiveRequest>(&arrived_.request.operation);
     if (receive == nullptr) return;
-    const int64_t wait_ms = receive->wait_ms >= 0 ? receive->wait_ms : granted_.queue.attributes.receive_wait_ms;
-    if (wait_ms <= 0) return;
+    poll_wait_ = wait_of(arrived_.request, granted_);
+    if (poll_wait_ == Duration::zero() && !receive->within_queue_wait) return;
     poll_ = true;
-    poll_wait_ = Duration::milliseconds(std::min(wait_ms, limits::poll_wait_ms_max));
     renewal_ = context_.catalogue.renewals().join(*this);
 }
 
@@ -250,8 +254,9 @@ void DataRequest::ask() {
         options.deadline = arrived_.deadline + poll_wait_;
     }
     // A poll's bytes may wait for a full link, and do not count for its user. So a long head is encoded anew, without
-    // what the poll does not need.
-    const bool anew = poll_ && arrived_.head_bytes > context_.env.tuning.poll_head_bytes_max;
+    // what the poll does not need. So is a wait that is only an upper bound, since the node would take all of it.
+    const bool anew = poll_ && (arrived_.head_bytes > context_.env.tuning.poll_head_bytes_max ||
+                                std::get<wire::ReceiveRequest>(request.operation).within_queue_wait);
     call_.forward(options, wire::Forward{header(), anew ? Buffer() : arrived_.body}, done);
     if (poll_) forget_body();
 }

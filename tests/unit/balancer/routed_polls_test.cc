@@ -93,6 +93,27 @@ TEST_F(Routing, a_poll_waits_as_long_as_the_newer_record_says) {
     }
 }
 
-// A full queue refuses only the first attempt by itself.
+TEST_F(Routing, a_poll_within_the_wait_of_its_queue_takes_the_shorter_one) {
+    ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
+    CatalogueVersion newest;
+    script_leader([this, &newest](const Forwarded& seen) -> std::optional<wire::Response> {
+        return seen.header.record_version < newest ? refusal(ErrorCode::stale_catalogue) : cluster.answer(seen);
+    });
+    for (const int64_t wait_ms : {0, 4'000, 9'000, 2'000}) {
+        QueueAttributes attributes = record.attributes;
+        attributes.receive_wait_ms = wait_ms;
+        const metadata::SetQueueAttributes change{record.name, attributes, metadata::attribute_mask_all()};
+        newest = cluster.known[record.id] = cluster.change(change).version;
+        const wire::ReceiveRequest poll{.wait_ms = 5'000, .within_queue_wait = true};
+        for (const bool record_is_outdated : {true, false}) {
+            ASSERT_EQ(admin->code(on_queue("orders", poll)), ErrorCode::ok);
+            const int64_t asked_ms =
+                std::get<wire::ReceiveRequest>(cluster.client_forwards().back().request->operation).wait_ms;
+            EXPECT_LE(asked_ms, std::min(wait_ms, poll.wait_ms)) << record_is_outdated;
+            EXPECT_GT(asked_ms, std::min(wait_ms, poll.wait_ms) - 100) << record_is_outdated;
+        }
+    }
+}
+
 }  // namespace
 }  // namespace quern::balancer

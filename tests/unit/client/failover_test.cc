@@ -228,6 +228,9 @@ TEST_F(Failover, a_poll_with_the_wait_of_its_queue_is_repeated_so_that_it_ends_i
     };
     EXPECT_EQ(next_wait_ms(Duration::seconds(1)), -1);
     EXPECT_EQ(next_wait_ms(Duration::seconds(14)) / 1000, 4);  // the rest of 20 s
+    const auto& repeated = std::get<wire::ReceiveRequest>(balancer.seen.back().request.operation);
+    EXPECT_EQ(repeated.wait_ms_in(1'000), 1'000);
+    EXPECT_EQ(repeated.wait_ms_in(20'000), repeated.wait_ms);
 }
 
 // One balancer is dead and the other has no majority. The error of the second one says more.
