@@ -22,7 +22,7 @@ struct RegistrationTest : NodeParts {
     void register_node() {
         ClusterView view;
         view.take(catalogue());
-        registration->register_node(view, true, [] {});
+        registration->register_node(view, true, [](bool) {});
     }
     const metadata::Catalogue& catalogue() const { return parts->groups.catalogue(); }
     NodeUuid known_disk() const { return catalogue().find_node(NodeId(1))->uuid; }

@@ -127,7 +127,8 @@ void Membership::act() {
     if (const Result<void> understood = check_level(view_.level(), level_max_); !understood) {
         return host_.storage_failed(understood.error());
     }
-    registration_.register_node(view_, book_.is_confirmed(), [this] {
+    registration_.register_node(view_, book_.is_confirmed(), [this](bool changed) {
+        if (!changed) return act_soon(host_.env().tuning.membership_step_interval);
         watch_.mark();
         if (book_.must_claim()) act_soon(Duration::zero());
     });

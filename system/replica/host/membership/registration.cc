@@ -33,7 +33,7 @@ void Registration::bootstrap_if_needed() {
     }));
 }
 
-void Registration::register_node(const ClusterView& view, bool confirmed, Callback<void()> done) {
+void Registration::register_node(const ClusterView& view, bool confirmed, Callback<void(bool)> done) {
     const metadata::NodeRecord* known = view.node(options_.self);
     if (known == nullptr || !known->version) return;
     metadata::NodeRecord record = *known;
@@ -54,15 +54,16 @@ void Registration::register_node(const ClusterView& view, bool confirmed, Callba
     update(std::move(record), std::move(done));
 }
 
-void Registration::update(metadata::NodeRecord record, Callback<void()> done) {
+void Registration::update(metadata::NodeRecord record, Callback<void(bool)> done) {
     const std::pair replaced(record.id, record.version);
     if (replaced == replaced_ || std::exchange(registering_, true)) return;
     calls_.change(metadata::UpdateNode{std::move(record)},
                   guard_.wrap([this, replaced, done = std::move(done)](const Result<void>& changed) mutable {
                       registering_ = false;
-                      if (!changed) return;
-                      replaced_ = replaced;
-                      done();
+                      const ErrorCode code = changed ? ErrorCode::ok : changed.error().code;
+                      if (code == ErrorCode::invalid_argument || code == ErrorCode::already_exists) return;
+                      if (changed) replaced_ = replaced;
+                      done(changed.has_value());
                   }));
 }
 

@@ -17,16 +17,16 @@ public:
     // second one.
     void bootstrap_if_needed();
     // Records the uuid of this node's disk in the catalogue, once. From then on peers refuse another disk under this
-    // node's id. Records its zone and address, too. `done` runs if a change has succeeded. Stops the node if the view
-    // says that it is no part of the cluster.
+    // node's id. Records its zone and address, too. `done` is told whether a change has succeeded, unless the catalogue
+    // has rejected it for good. Stops the node if the view says that it is no part of the cluster.
     //
     // Unless the recorded addresses are `confirmed` (address_book.h), only the leader of group 0 acts. It first withdraws
     // those of all other nodes, one with each call.
-    void register_node(const ClusterView& view, bool confirmed, Callback<void()> done);
+    void register_node(const ClusterView& view, bool confirmed, Callback<void(bool)> done);
 
 private:
     bool leads_catalogue() const;
-    void update(metadata::NodeRecord record, Callback<void()> done);
+    void update(metadata::NodeRecord record, Callback<void(bool)> done);
 
     GroupHost& host_;
     const HostOptions& options_;
