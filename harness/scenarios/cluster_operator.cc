@@ -177,7 +177,10 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     for (const NodeId node : group.leaving) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
     }
-    if (fit < voters || group.has_ended()) return {};
+    // Moves that lack a node keep their turns at the others, also from a group 0 that is smaller than the data groups.
+    const bool waits_for_turn = group.target.empty() && fit < now.settings().replication &&
+                                std::ranges::any_of(now.groups(), [](const auto& one) { return !one.target.empty(); });
+    if (fit < voters || waits_for_turn || group.has_ended()) return {};
     if (excuses_room_ && waits_for_room(group, voters)) {
         waited_for_room_ = true;
         return {};
