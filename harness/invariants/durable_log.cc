@@ -148,8 +148,16 @@ bool DurableLog::has_snapshot_file(GroupId group, LogIndex index) {
     return file.inode && !file.inode->dirty();
 }
 
+// True if another file has the present segment's name. Recovery uses the number of a lost segment again.
+bool DurableLog::was_replaced() const {
+    const sim::Platter& platter = machine_.disk().platter();
+    if (later_version_ == platter.durable_version()) return false;
+    const sim::InodeRef named = platter.find_durable(segment_path(segment_));
+    return named && named != inode_;
+}
+
 void DurableLog::look() {
-    if (life_ != machine_.life() || !inode_) return start_over();
+    if (life_ != machine_.life() || !inode_ || was_replaced()) return start_over();
     for (;;) {
         read_segment();
         const std::vector<Later>& later = later_segments();

@@ -59,6 +59,7 @@ private:
     std::optional<storage::DecodedHead> read_head();
     void note_settled(const std::vector<uint64_t>& numbers);
     bool was_dropped(uint64_t sequence) const;
+    bool was_replaced() const;
     // Returns bytes of the segment, valid until the next call; empty if they cannot be read.
     ByteSpan read(uint64_t offset, size_t size);
     struct Later {
