@@ -149,6 +149,8 @@ Permit::Decision Permit::judge_queue() {
             // One read shows all who wait whether anything was made since.
             return refresh_first();
         }
+        // A client that is referred to this id, and refused there, would ask by name again without end.
+        if (record != nullptr && context_.catalogue.dead(record->id)) record = nullptr;
     }
     if (record != nullptr && !fetched_ && context_.env.faults.fire(FaultPoint::cache_forgotten)) {
         const metadata::QueueName name = record->name;
