@@ -256,7 +256,7 @@ void Fabric::finish_read(StreamId id, int side) {
         if (most > 0 && size > most) {
             // Many tiny reads in a row prove no more than a few do, so a big backlog is mostly read in halves.
             const uint64_t random = draw(seed_, Concern::segment_split, end.identity + 2, end.read_ordinal++);
-            size = size > 4096 && random % 8 != 0 ? size / 2 : 1 + bounded(random, most);
+            size = end.received_bytes > 4096 && random % 8 != 0 ? size / 2 : 1 + bounded(random, most);
             counters_.struck(FaultKind::short_reads);
         }
         charge_socket_call(scheduler_.cpu(hosts_[end.host].owner), size);
