@@ -61,6 +61,8 @@ Watermark highest_watermark(ByteSpan file, const Uuid& node_uuid) {
         std::optional<Watermark> slot = decode_watermark(file.subspan(std::min(at, file.size())), node_uuid);
         if (slot && slot->end.sequence >= highest.end.sequence) highest = std::move(*slot);
     }
+    highest.end.is_doubtful =
+        is_damaged_watermark(file.subspan(std::min(durable_watermark_offset, file.size())), node_uuid);
     return highest;
 }
 
@@ -86,6 +88,8 @@ Buffer encode_superblock(const PickedSuperblock& picked) {
         for (const size_t at : {durable_watermark_offset, recent_watermark_offset})
             std::memcpy(file.data() + at, slot.data(), slot.size());
     }
+    // A repair must not remove the doubt. A start that succeeds writes the slot again.
+    if (picked.watermark.end.is_doubtful) std::memset(file.data() + durable_watermark_offset, 0xff, watermark_bytes);
     QUERN_ASSERT(agree(*decode_copy(file.span(), 0), picked));
     return std::move(file).freeze();
 }

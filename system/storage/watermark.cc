@@ -48,4 +48,12 @@ std::optional<Watermark> decode_watermark(ByteSpan bytes, const Uuid& node_uuid)
     return watermark;
 }
 
+bool is_damaged_watermark(ByteSpan bytes, const Uuid& node_uuid) {
+    if (bytes.size() < sector_bytes || all_zero(bytes.first(sector_bytes))) return false;
+    const size_t groups = load_le<uint32_t>(bytes.data() + sizeof(uint32_t));
+    const bool may_be_torn =
+        groups <= watermark_groups_max && watermark_head_bytes + groups * committed_entry_bytes > sector_bytes;
+    return !may_be_torn && !decode_watermark(bytes, node_uuid);
+}
+
 }  // namespace quern::storage

@@ -18,6 +18,7 @@ constexpr size_t watermark_groups_max = 200;
 struct WalEnd {
     uint64_t sequence = 0;  // 0: unknown
     uint64_t segment = 0;
+    bool is_doubtful = false;  // the slot that names each new segment is damaged, so there may have been a later one
 };
 
 struct CommittedEntry {
@@ -35,5 +36,7 @@ struct Watermark {
 BufferChain encode_watermark(const Watermark& watermark, const Uuid& node_uuid);
 // Returns nothing if the bytes are blank, damaged or another node's.
 std::optional<Watermark> decode_watermark(ByteSpan bytes, const Uuid& node_uuid);
+// True if the bytes are invalid, and neither blank nor the result of a torn write.
+bool is_damaged_watermark(ByteSpan bytes, const Uuid& node_uuid);
 
 }  // namespace quern::storage

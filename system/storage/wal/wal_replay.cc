@@ -88,6 +88,11 @@ Result<void> WalReplay::check_end() const {
         return fail(ErrorCode::corrupt, "the write-ahead log has lost its end, with votes and acknowledged entries: " +
                                             segment_path(durable_.segment) + " " + how);
     }
+    const auto spare = file_bytes_.upper_bound(last_segment_);
+    if (durable_.is_doubtful && last_segment_ != 0 && spare != file_bytes_.end() && spare->first != last_segment_ + 1) {
+        return fail(ErrorCode::corrupt, "the write-ahead log may have lost its end: the watermark is damaged, and " +
+                                            segment_path(last_segment_ + 1) + " is missing");
+    }
     for (const auto& [number, bytes] : file_bytes_) {
         if (number <= last_segment_ || bytes >= spare_bytes_) continue;
         // Spares get their names at full size.

@@ -28,6 +28,26 @@ TEST_F(LostEnd, a_new_segment_is_missed_even_after_a_power_loss) {
     EXPECT_EQ(restart(), ErrorCode::corrupt) << "the refusal has changed something";
 }
 
+TEST_F(LostEnd, a_new_segment_is_missed_even_if_the_watermark_is_damaged) {
+    write_until_roll();
+    stop();
+    remove(segment());
+    // The damaged copy of the superblock makes the first start rewrite the whole file.
+    for (const size_t at : {size_t{20}, durable_watermark_offset + 20, recent_watermark_offset + 20})
+        world.disk.inode("superblock").bytes[at] ^= 1;
+    EXPECT_NE(world.open().error().detail.find("may have lost its end"), std::string::npos);
+    EXPECT_EQ(restart(), ErrorCode::corrupt);
+}
+
+TEST_F(LostEnd, a_damaged_watermark_alone_does_no_harm) {
+    write(1, 3);
+    stop();
+    for (const size_t slot : {durable_watermark_offset, recent_watermark_offset})
+        world.disk.inode("superblock").bytes[slot + 20] ^= 1;
+    ASSERT_EQ(restart(), ErrorCode::ok);
+    EXPECT_EQ(groups.at(0).entries.size(), 3U);
+}
+
 TEST_F(LostEnd, an_older_copy_of_the_segment_is_noticed) {
     write(1, 3);
     world.run_for(Duration::milliseconds(100));
