@@ -21,13 +21,6 @@ constexpr int64_t deletion_unheard_ms_max = metadata::MetadataCache::Options{}.l
 // How long the empty answer to a displaced poll is held back.
 constexpr Duration displaced_poll_pause = Duration::milliseconds(100);
 
-// Returns how long a receive may wait for messages in the granted queue.
-Duration wait_of(const wire::Request& receive, const Granted& granted) {
-    const int64_t wait_ms =
-        std::get<wire::ReceiveRequest>(receive.operation).wait_ms_in(granted.queue.attributes.receive_wait_ms);
-    return Duration::milliseconds(std::min(wait_ms, limits::poll_wait_ms_max));
-}
-
 // True if a receive was refused although an earlier attempt may have had leases, which have ended. The group then takes
 // an SDK's receive for a new one. Any other goes on without its token, and its refusal has no index.
 bool refuses_only_this_attempt(const wire::Request& request, const Answer& answer) {
@@ -161,12 +154,7 @@ void DataRequest::permitted(Result<Granted> granted) {
         std::holds_alternative<wire::SendRequest>(arrived_.request.operation)) {
         return refuse(wire::client_too_old("message groups, which a FIFO queue needs"));
     }
-    // A poll that leaves its wait to the queue may have taken it from an outdated record.
-    if (poll_ && wait_of(arrived_.request, *granted) != wait_of(arrived_.request, granted_)) {
-        const Duration wait = wait_of(arrived_.request, *granted);
-        poll_wait_ = std::max(poll_wait_, wait);  // it may have waited already, and needs time for its next attempt
-        call_.become_poll(arrived_.request, arrived_.came + wait, arrived_.deadline + poll_wait_);
-    }
+    if (poll_) follow_queue_wait(*granted);
     const CatalogueVersion version_before = granted_.queue.version;
     granted_ = std::move(*granted);
     if (is_publish()) route_publish(version_before);
@@ -180,16 +168,6 @@ void DataRequest::permitted(Result<Granted> granted) {
 void DataRequest::refer_to(QueueId queue) {
     arrived_.request.queue = queue;
     finish(Error(ErrorCode::stale_catalogue, "the name may now refer to a new queue; this response contains its id"));
-}
-
-// Makes a receive that may wait a long poll. Its wait comes on top of the deadline.
-void DataRequest::plan_poll() {
-    const auto* receive = std::get_if<wire::ReceiveRequest>(&arrived_.request.operation);
-    if (receive == nullptr) return;
-    poll_wait_ = wait_of(arrived_.request, granted_);
-    if (poll_wait_ == Duration::zero() && !receive->within_queue_wait) return;
-    poll_ = true;
-    renewal_ = context_.catalogue.renewals().join(*this);
 }
 
 wire::ForwardHeader DataRequest::header() const {

@@ -46,6 +46,7 @@ private:
     static void mark_empty_receive_in_doubt(Answer& answer);
     Duration leader_patience() const;
     void plan_poll();
+    void follow_queue_wait(const Granted& newer);
     wire::ForwardHeader header() const;
     void replied(Result<GroupReply> result);
     void refresh_catalogue(const Error& cause);
