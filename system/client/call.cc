@@ -272,13 +272,16 @@ bool Call::take_parts(wire::Response& response) {
         return false;
     outcome_.attempt_ended(response.error.outcome);
     troubled_since_ = context_.env().clock.now();  // a balancer has taken it, and a poll may have waited there
-    if (!by_id_ && !outcome_.in_doubt()) {
+    const bool is_receive = std::holds_alternative<wire::ReceiveRequest>(request_.operation);
+    // An SDK's retry looks for its reply in every partition before it takes new messages from any.
+    const bool looks_up_first = is_receive && options_.sdk_call && options_.repeats;
+    if (!by_id_ && (!outcome_.in_doubt() || looks_up_first)) {
         go_on_in_parts(*told);
         return true;
     }
     if (const auto known = context_.known_parts().find(told->parts.all.front().id)) known->learn(*told);
     const bool is_send = std::holds_alternative<wire::SendRequest>(request_.operation);
-    const bool needs_one_part = by_id_ || is_send || std::holds_alternative<wire::ReceiveRequest>(request_.operation);
+    const bool needs_one_part = by_id_ || is_send || is_receive;
     // A closing partition takes no new messages, but must still be asked whether an earlier attempt stored one there.
     const bool stores = is_send && !request_.token.only_looks_up();
     const bool closing = stores && !outcome_.in_doubt() && told->parts.is_closing(response.queue);

@@ -64,6 +64,25 @@ TEST_F(ToldOfParts, a_receive_that_was_in_doubt_asks_its_own_part_and_then_the_o
     EXPECT_EQ(balancer.seen.at(2).request.token.seq, balancer.seen.at(0).request.token.seq);
 }
 
+TEST_F(ToldOfParts, an_sdk_retry_that_was_in_doubt_finds_its_reply_before_it_takes_new_messages) {
+    drops = true;
+    script = [&](const Seen& seen) {
+        if (seen.request.queue == QueueId(5) && seen.request.token.only_looks_up()) {
+            balancer.answer_error(seen, Error(ErrorCode::not_found));
+        } else {
+            wire::ReceiveResponse body;
+            body.messages.emplace_back();
+            balancer.answer_body(seen, body, seen.request.queue);
+        }
+        return true;
+    };
+    CallOptions retry;
+    retry.session = SessionId(7);
+    retry.repeats = retry.sdk_call = true;
+    EXPECT_EQ(call(wire::ReceiveRequest{1, 0}, retry).queue, QueueId(9));
+    EXPECT_TRUE(balancer.seen.back().request.token.only_looks_up());
+}
+
 TEST_F(ToldOfParts, a_receive_that_was_in_doubt_goes_on_if_its_own_part_has_too_many_leases) {
     drops = true;
     script = [&](const Seen& seen) {
