@@ -177,10 +177,7 @@ std::string ClusterOperator::misplaced(const metadata::GroupRecord& group) {
     for (const NodeId node : group.leaving) {
         if (runs(*now.find_node(node))) return fmt::format("is not erased on node {}", node.value);
     }
-    // Moves that lack a node keep their turns at the others, also from a group 0 that is smaller than the data groups.
-    const bool waits_for_turn = group.target.empty() && fit < now.settings().replication &&
-                                std::ranges::any_of(now.groups(), [](const auto& one) { return !one.target.empty(); });
-    if (fit < voters || waits_for_turn || group.has_ended()) return {};
+    if (fit < voters || group.has_ended()) return {};
     if (excuses_room_ && waits_for_room(group, voters)) {
         waited_for_room_ = true;
         return {};
@@ -222,6 +219,7 @@ void ClusterOperator::check_receivers() {
     if (catalogue() == nullptr) return;
     std::map<NodeId, size_t> receives;
     for (const metadata::GroupRecord& group : catalogue()->groups()) {
+        if (group.id == metadata_group) continue;
         for (const NodeId node : group.target) receives[node] += metadata::has(group.replicas, node) ? 0 : 1;
     }
     for (const auto& [node, groups] : receives) {

@@ -74,6 +74,8 @@ NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& 
     const Layout::Members members = layout.members(others);
     const GroupLoad* load = layout.input().loads.of(group.id);
     const bool busy = layout.load_of(group.id) > 0;
+    // Group 0 is small and all depend on it, while a move that lacks a node can keep its turn for ever.
+    const bool needs_turn = !in_its_turn && group.id != metadata_group;
     const auto rank = [&](const Layout::Node& node) {
         return std::tuple(!node.answers(), !node.counts(), has_stalled(layout, group, node.id),
                           layout.input().stalled_lately.contains(node.id) && !has(group.replicas, node.id),
@@ -81,7 +83,7 @@ NodeId best_within(const Layout& layout, const GroupRecord& group, const Nodes& 
     };
     const Layout::Node* best = nullptr;
     for (const Layout::Node& node : layout.nodes()) {
-        if (!in_its_turn && layout.is_busy(node) && !has(group.replicas, node.id)) continue;
+        if (needs_turn && layout.is_busy(node) && !has(group.replicas, node.id)) continue;
         if (has(others, node.id) || !layout.may_take(node, group, load, percent)) continue;
         if (best == nullptr || rank(node) < rank(*best)) best = &node;
     }

@@ -68,6 +68,7 @@ protected:
         }
         std::map<NodeId, size_t> received;
         for (const auto& [id, record] : state.groups) {
+            if (id == metadata_group) continue;
             for (const NodeId to : record.target) received[to] += has(record.replicas, to) ? 0 : 1;
         }
         for (const auto& [to, count] : received) EXPECT_LE(count, at_once) << "node " << to.value;

@@ -232,6 +232,15 @@ TEST_F(Planner, a_node_receives_only_so_many_groups_at_once) {
     EXPECT_EQ(run_to_rest(), 3u);
 }
 
+TEST_F(Planner, group_0_does_not_wait_behind_moves_that_lack_a_node) {
+    begin(3, 3);
+    ASSERT_TRUE(join(4) == ok && set(Setting::replication, 4) == ok && set(Setting::metadata_replicas, 3) == ok);
+    ASSERT_TRUE(aim(1, {1, 2, 3, 4}) == ok && aim(2, {1, 2, 3, 4}) == ok && make(3, lost) == ok);
+    silence({3}, long_ms);
+    EXPECT_EQ(plan(), 1u) << waits();
+    EXPECT_EQ(group(0).target, node_ids({1, 2, 4}));
+}
+
 TEST_F(Planner, what_cannot_move_says_why) {
     begin(4, 1);
     ASSERT_TRUE(aim(1, {1, 2, 3}) == ok && settle(1) == ok && make(3, draining) == ok);
