@@ -10,12 +10,14 @@
 namespace quern::replica {
 
 // Counts the voters that have room, but that the leader has to do without. If it needs a full one in their place, sends
-// would use up the reserve of that one, and then no delete could be committed either.
+// would use up the reserve of that one, and then no delete could be committed either. A voter without a link may keep
+// up through a relay, but nothing is known of its room.
 static size_t count_absent(const GroupReplica& replica, const GroupHost& host, const std::vector<NodeId>& voters) {
     const raft::Status status = replica.status();
     if (!status.leader_ready) return 0;
     return static_cast<size_t>(std::ranges::count_if(replica.peers(), [&](const raft::PeerStatus& peer) {
-        return !peer.active && peer.match < status.commit && !host.disk_full(peer.id) && metadata::has(voters, peer.id);
+        const bool is_absent = !peer.active && (peer.match < status.commit || !host.round_trip(peer.id));
+        return is_absent && !host.disk_full(peer.id) && metadata::has(voters, peer.id);
     }));
 }
 

@@ -311,6 +311,28 @@ TEST_F(FullDisks, recover_on_a_node_that_led_the_catalogue_until_its_log_ran_out
     expect_recovery();
 }
 
+// The leader gets no pongs from a follower that it reaches only through a relay, although that one keeps up.
+TEST_F(FullDisks, refuse_sends_if_the_majority_depends_on_a_follower_whose_space_is_unknown) {
+    const GroupId group = client.call("orders", wire::PurgeRequest{}).value().group;
+    Machine& leader = leading_machine(group);
+    std::vector<Machine*> followers = nodes();
+    std::erase(followers, &leader);
+    const auto fill_up = [this](Machine* node) {
+        node->disk().platter().set_quota(node->disk().platter().used() + 200 * mib);
+        wait(10);
+    };
+    fill_up(followers[0]);
+    ASSERT_EQ(send_batch("orders", 1), ErrorCode::ok);
+    world.fabric().block(leader.index(), followers[1]->index());
+    world.fabric().block(followers[1]->index(), leader.index());
+    wait(10);
+    fill_up(followers[1]);
+    ASSERT_EQ(call("orders", wire::PurgeRequest{}), ErrorCode::ok);
+    wait(1);
+    ASSERT_EQ(&leading_machine(group), &leader);
+    EXPECT_EQ(send_batch("orders", 1), ErrorCode::insufficient_storage);
+}
+
 TEST_F(FullDisks, are_blamed_for_refused_sends_until_they_have_space) {
     resize(1500);
     const auto queued_bytes = static_cast<int64_t>(fill("orders") * 16 * mib);
