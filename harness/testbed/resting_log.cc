@@ -16,6 +16,8 @@ std::optional<RestingLog> RestingLog::of(sim::Machine& machine) {
         if (file->dirty() || file->damage_count() > 0 || file->size() != file->size_durable()) return {};
         const uint64_t end = file->durable_end();
         if (end == 0) continue;  // a spare
+        // A watermark that names this segment would outlive a power loss that takes the name back.
+        if (platter.find_durable(*path) != file) return {};
         MutableBuffer bytes(std::min(file->size(), end + storage::block_bytes));
         if (!file->read(0, bytes.span())) return {};
         const auto first = storage::decode_head(bytes.span());

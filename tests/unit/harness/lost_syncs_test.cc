@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "harness/testbed/resting_log.h"
+#include "sim/cluster.h"
 #include "tests/unit/harness/story.h"
 
 namespace quern::harness {
@@ -47,6 +49,18 @@ fault 2 kill at=1.2 for=0.1 a=s1,s2
             EXPECT_NE(line.find("with 0 entries"), std::string::npos) << "seed " << seed << ": " << line;
         }
     }
+}
+
+TEST(LostSyncs, spare_a_segment_whose_name_is_not_durable) {
+    sim::World world{{.seed = 1}};
+    sim::Cluster cluster(world, {});
+    ASSERT_TRUE(cluster.wait_healthy(Duration::seconds(20)));
+    world.run_for(Duration::seconds(2));
+    sim::Machine& machine = *cluster.storage_machines()[0];
+    machine.kill();
+    ASSERT_TRUE(RestingLog::of(machine));
+    ASSERT_TRUE(machine.disk().platter().rename("wal/0000000001.seg", "wal/0000000009.seg"));
+    EXPECT_FALSE(RestingLog::of(machine));
 }
 
 }  // namespace
