@@ -88,6 +88,7 @@ std::string_view meaning_of(sqs::FaultKind kind) {
         case missing_authentication_token: return "The request is not signed.";
         case missing_parameter: return "A required parameter is missing; the message names it.";
         case over_limit: return "The queue is full, or another limit was reached.";
+        case queue_deleted_recently: return "The queue was deleted during this CreateQueue call. Call it again.";
         case queue_does_not_exist:
             return "No queue has that name in this account and region, or you are not allowed to see it.";
         case queue_name_exists: return "A queue with that name already exists with different attributes.";

@@ -17,6 +17,7 @@ using sqs::FaultKind;
 namespace codes {
 inline constexpr FaultInfo authorization_error{403, "AuthorizationError", {}};
 inline constexpr FaultInfo batch_request_too_long{400, "BatchRequestTooLong", {}};
+inline constexpr FaultInfo concurrent_access{400, "ConcurrentAccess", {}};
 inline constexpr FaultInfo invalid_batch_entry_id{400, "InvalidBatchEntryId", {}};
 inline constexpr FaultInfo invalid_parameter{400, "InvalidParameter", {}};
 inline constexpr FaultInfo not_found{404, "NotFound", {}};

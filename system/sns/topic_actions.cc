@@ -37,8 +37,12 @@ public:
     }
     Step refused(const Error& error) override {
         if (exists_ && error.code == ErrorCode::access_denied) return differs("Attributes", "attributes");
-        if (exists_ && error.code == ErrorCode::queue_does_not_exist)
-            return Fault{FaultKind::service_unavailable, "The topic was deleted at the same time; try again."};
+        if (exists_ && error.code == ErrorCode::queue_does_not_exist) {
+            // The catalogue remembers its refusal, so further retries of this call would end the same way.
+            const char* why = "The topic was deleted at the same time; try again.";
+            return caller_.retries ? fault_with(codes::concurrent_access, why)
+                                   : Fault{FaultKind::service_unavailable, why};
+        }
         if (error.code == ErrorCode::over_limit)
             return fault_with(codes::topic_limit_exceeded, sqs::fault_of(error).message, error.code);
         if (exists_ || error.code != ErrorCode::queue_already_exists) return translated(error);

@@ -61,6 +61,7 @@ FaultInfo fault_info(FaultKind kind) {
             return {403, "MissingAuthenticationToken", QUERN_COMMON("MissingAuthenticationTokenException")};
         case missing_parameter: return {400, "MissingParameter", QUERN_COMMON("MissingRequiredParameterException")};
         case over_limit: return QUERN_PLAIN(403, "OverLimit");
+        case queue_deleted_recently: return QUERN_BOTH("QueueDeletedRecently");
         case queue_does_not_exist: return {400, QUERN_QUERY("NonExistentQueue"), QUERN_MODEL("QueueDoesNotExist")};
         case queue_name_exists: return {400, "QueueAlreadyExists", QUERN_MODEL("QueueNameExists")};
         case receipt_handle_is_invalid: return QUERN_PLAIN(400, "ReceiptHandleIsInvalid");

@@ -26,6 +26,7 @@ enum class FaultKind : uint8_t {
     missing_authentication_token,
     missing_parameter,
     over_limit,
+    queue_deleted_recently,
     queue_does_not_exist,
     queue_name_exists,
     receipt_handle_is_invalid,

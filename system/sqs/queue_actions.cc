@@ -52,7 +52,9 @@ public:
     Step refused(const Error& error) override {
         if (exists_ && error.code == ErrorCode::access_denied) return *exists_;
         if (exists_ && error.code == ErrorCode::queue_does_not_exist) {
-            return Fault{FaultKind::service_unavailable, "The queue was deleted at the same time; try again."};
+            // The catalogue remembers its refusal, so further retries of this call would end the same way.
+            return Fault{caller_.retries ? FaultKind::queue_deleted_recently : FaultKind::service_unavailable,
+                         "The queue was deleted at the same time; try again."};
         }
         if (exists_ || error.code != ErrorCode::queue_already_exists) return fault_of(error, given_);
         exists_ = fault_of(error);

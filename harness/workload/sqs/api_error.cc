@@ -16,6 +16,7 @@ constexpr auto error_kinds = std::to_array<ErrorKind>({
     {"AWS.SimpleQueueService.EmptyBatchRequest", 400, "EmptyBatchRequest", ErrorCode::batch_empty},
     {"AWS.SimpleQueueService.InvalidBatchEntryId", 400, "InvalidBatchEntryId", invalid},
     {"AWS.SimpleQueueService.NonExistentQueue", 400, "QueueDoesNotExist", ErrorCode::queue_does_not_exist},
+    {"AWS.SimpleQueueService.QueueDeletedRecently", 400, "QueueDeletedRecently", ErrorCode::queue_does_not_exist},
     {"AWS.SimpleQueueService.TooManyEntriesInBatchRequest", 400, "TooManyEntriesInBatchRequest", invalid},
     {"AWS.SimpleQueueService.UnsupportedOperation", 400, "UnsupportedOperation", ErrorCode::unsupported_operation},
     {"AccessDenied", 403, "AccessDeniedException", ErrorCode::access_denied},

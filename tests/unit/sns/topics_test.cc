@@ -52,6 +52,16 @@ TEST(SnsTopics, creating_again_compares_only_what_is_given) {
               invalid_parameter("Tags Reason: Topic already exists with different tags"));
 }
 
+TEST(SnsTopics, a_retried_creation_is_not_asked_to_retry_if_the_topic_that_it_met_is_deleted) {
+    for (const bool retries : {false, true}) {
+        sqs::Caller caller = team();
+        caller.retries = retries;
+        auto asking = call("CreateTopic", "Name=t" + attribute(1, "DisplayName", "T"), caller);
+        asking.refuse(Error(ErrorCode::queue_already_exists)).refuse(Error(ErrorCode::queue_does_not_exist));
+        EXPECT_TRUE(says(asking.outcome(), retries ? "<Code>ConcurrentAccess<" : "<Code>ServiceUnavailable<"));
+    }
+}
+
 TEST(SnsTopics, an_arn_must_be_a_topics_in_the_callers_region) {
     const auto get = [](const std::string& arn) { return error_of(call("GetTopicAttributes", "TopicArn=" + arn)); };
     EXPECT_EQ(get("a:b"), invalid_parameter("TopicArn Reason: An ARN must have at least 6 elements, not 2"));

@@ -175,6 +175,23 @@ TEST(Actions, creating_a_queue_that_exists_compares_what_is_given) {
                      "A queue already exists with the same name and a different value for attribute DelaySeconds"));
 }
 
+TEST(Actions, a_retried_creation_is_not_asked_to_retry_if_the_queue_that_it_met_is_deleted) {
+    const auto outcome = [](bool retries) {
+        http::Request request;
+        request.path = "/";
+        request.body = R"({"QueueName":"q","Attributes":{"DelaySeconds":"5"}})";
+        request.headers.push_back({"x-amz-target", "AmazonSQS.CreateQueue"});
+        Caller caller{UserId(7), "team", "111122223333", "eu", "sqs", "http://h"};
+        caller.retries = retries;
+        Asking asking(request, caller, nullptr);
+        return asking.refuse(Error(ErrorCode::queue_already_exists))
+            .refuse(Error(ErrorCode::queue_does_not_exist))
+            .outcome();
+    };
+    EXPECT_TRUE(says(outcome(false), "503 ServiceUnavailable"));
+    EXPECT_TRUE(says(outcome(true), "400 AWS.SimpleQueueService.QueueDeletedRecently"));
+}
+
 TEST(Actions, only_a_listing_with_a_page_size_has_a_token) {
     const wire::ListQueuesResponse page{{"a"}, true, {}};
     EXPECT_EQ(Asking("ListQueues", "").answer(page).outcome(), R"(200 {"QueueUrls":["http://h/111122223333/a"]})");
