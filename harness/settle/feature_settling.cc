@@ -123,7 +123,10 @@ void FeatureSettling::probe_sqs(const std::vector<size_t>& gateways) {
 // Returns what still has to happen in the queue; empty if nothing.
 std::string FeatureSettling::unblock(uint64_t queue) {
     const std::string name = queue_name(queue);
-    const std::optional<Operation> status = call(planned_call(OpKind::status, queue));
+    std::optional<Operation> status = call(planned_call(OpKind::status, queue));
+    // Otherwise the queues before this one could use up a rate limit in every round.
+    for (int tries = 1; status && status->error == ErrorCode::overloaded && tries < tries_max; ++tries)
+        status = call(planned_call(OpKind::status, queue));
     if (status && status->error == ErrorCode::queue_does_not_exist) {
         PlannedOperation creation = planned_call(OpKind::create_queue, queue);
         creation.defaults = true;
