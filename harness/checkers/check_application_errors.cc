@@ -144,7 +144,8 @@ private:
     void object_to_call(const QueueTimeline& queue, const Operation& op, Objections& objections) const {
         // check_access() and check_existence() check these two.
         objections.add(ErrorCode::access_denied, possibly(!op.user.empty()));
-        objections.add(ErrorCode::queue_does_not_exist, possibly(!op.queue.empty()));
+        const bool may_miss_queue = op.kind != OpKind::create_queue || (op.is_sqs() && queue.may_exist(during(op)));
+        objections.add(ErrorCode::queue_does_not_exist, possibly(!op.queue.empty() && may_miss_queue));
         object_to_first_entry(queue, op, objections);
         object_to_change(timeline_, op, objections);
         switch (op.kind) {

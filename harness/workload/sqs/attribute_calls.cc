@@ -134,6 +134,7 @@ public:
     }
 
     bool on_error(const ApiError& error, SqsResult& into) override {
+        if (error.code.ends_with("QueueDeletedRecently")) return has_result;
         if (!names_target_ || error.code != "InvalidParameterValue" || !error.says("RedrivePolicy"))
             return ApiCall::on_error(error, into);
         if (error.says("target does not exist")) into.response.error().code = ErrorCode::not_found;

@@ -269,6 +269,16 @@ TEST_F(CatalogueChecks, a_lookup_finds_exactly_the_queues_that_exist) {
     EXPECT_TRUE(reports("Q18: a queue that nobody deleted"));
 }
 
+TEST_F(CatalogueChecks, an_sqs_creation_misses_its_queue_only_if_that_is_deleted_meanwhile) {
+    Operation& deletion = add(OpKind::delete_queue);
+    Operation& creation = reject(add_sqs(OpKind::create_queue), ErrorCode::queue_does_not_exist);
+    EXPECT_TRUE(reports("Q21"));
+    creation.invoked_ns = deletion.invoked_ns;
+    EXPECT_TRUE(is_legal());
+    deletion.queue = "dead";
+    EXPECT_TRUE(reports("Q18: a queue that nobody deleted"));
+}
+
 TEST_F(CatalogueChecks, a_client_that_knows_the_time_is_not_in_doubt_of_an_old_queue) {
     history_.operations[0].at.time = ClusterTime{1'000};
     Operation& earlier = status(1'500);
