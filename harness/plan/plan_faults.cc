@@ -117,7 +117,7 @@ void add_damaged_majority(RunPlan& plan, const PlanDraws& w, FaultWindow window)
     const sim::Atlas atlas = atlas_of(plan);
     const auto worn = std::ranges::find_if(nodes, [&](const std::string& one) { return atlas.permits_machine(one); });
     if (worn == nodes.end() || window.length_ms < 3'000) return;
-    std::ranges::rotate(nodes, worn);
+    std::rotate(nodes.begin(), worn, nodes.end());
     const int64_t at_ms = window.from_ms + w.between(42, 200, window.length_ms - 2'000);
     uint32_t id = 900'100;  // above all that are drawn
     const auto add = [&](sim::FaultKind kind, size_t node, int64_t after_ms, int64_t lasts_ms) -> sim::Fault& {
