@@ -93,8 +93,6 @@ constexpr Limit all_limits[] = {
     QUERN_LIMIT(body_lists_per_turn, 1, "Lists of bodies that a snapshot transfer goes through per turn"),
     QUERN_LIMIT(chunk_answer_timeout, 500, "Timeout for the response to a snapshot chunk"),
     QUERN_LIMIT(next_chunk_timeout, 200, "Wait for the next chunk before a replica requests its snapshot again"),
-    {"distant_round_trip", 1, QUERN_MEMBER(tuning.distant_round_trip), false,
-     "Round trip to a majority from which log entries are paced by it", 1},
     QUERN_LIMIT(entries_per_round_trip, 1, "Log entries per round trip to a distant majority"),
     QUERN_LIMIT(entry_messages_target, 1, "Messages at which a log entry is full"),
     QUERN_LIMIT(entries_extra_max, 1, "Short entries that may leave early while users wait for each other"),

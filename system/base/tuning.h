@@ -163,10 +163,7 @@ struct Tuning {
     // How far apart further entries leave. A quick disk writes four entries in this time. A shorter distance costs
     // throughput, since it makes more entries with less in each.
     Duration entry_distance = Duration::milliseconds(4);
-    // If a majority is at least so far away, entries wait for the network and not for a disk. They then leave so many
-    // times in each round trip.
-    Duration distant_round_trip = Duration::milliseconds(1);
-    size_t entries_per_round_trip = 8;
+    size_t entries_per_round_trip = 8;  // to a distant majority; see EntryPace
     size_t entries_under_way_max = 32;
     // From so many commands in flight on, an entry waits for more of them, but only so long after the previous one left.
     size_t gathering_commands_min = 8;

@@ -89,8 +89,11 @@ public:
     void list_work(OpenWork& work) const { work.add("entries under way", entries_.size() + load_.bytes); }
 
 private:
+    // If a majority is at least so far away, entries wait for the network and not for a disk.
+    static constexpr Duration distant_round_trip = Duration::milliseconds(1);
+
     Duration shortened(Duration pause, Duration round_trip) const {
-        if (round_trip < tuning_.distant_round_trip) return pause;
+        if (round_trip < distant_round_trip) return pause;
         return std::min(pause, round_trip / static_cast<int64_t>(tuning_.entries_per_round_trip));
     }
     // Less than the peak, so that an entry does not wait for the slowest clients.
