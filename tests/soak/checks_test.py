@@ -1,4 +1,5 @@
 """That the soak notices failed batch entries and bad stops, refuses wrong options, and cleans up after signals."""
+import itertools
 import os
 import pathlib
 import signal
@@ -35,6 +36,13 @@ class Batches(unittest.TestCase):
         for failed in [{"Id": "0", "SenderFault": True}], []:
             with self.assertRaises(AssertionError):
                 self.send_two(Successful=[{"Id": "1"}], Failed=failed)
+
+
+class Length(unittest.TestCase):
+    def test_a_run_is_doubled_once_and_only_if_it_needs_longer(self):
+        for needs_longer, end in (False, 60), (True, 120):
+            with mock.patch("soak.time", monotonic=itertools.count(0, 10).__next__):
+                self.assertEqual(list(soak.sample_times(60, lambda: needs_longer))[-1], end - 10)
 
 
 class WithFolder(unittest.TestCase):

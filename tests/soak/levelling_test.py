@@ -46,12 +46,26 @@ class Series(unittest.TestCase):
 
 
 class Runs(unittest.TestCase):
-    def others_than_level(self, node_at, mib_per_second=2, changes_at=lambda time: 0):
+    def samples(self, node_at, mib_per_second=2, changes_at=lambda time: 0, seconds=1800):
         steady = {"pid": 1, **dict.fromkeys(resources.OF_PROCESS | resources.OF_DISK, 100)}
-        samples = [{"time": time, "WAL bytes": time * mib_per_second * resources.MIB, "backups": 20, "counts": {},
-                    "catalogue changes": changes_at(time), "nodes": [steady | node_at(time), steady | {"pid": time}]}
-                   for time in range(0, 1800, 2)]
-        return {name: one.word for name, one in resources.verdicts(samples, 2).items() if one.word != LEVEL}
+        return [{"time": time, "WAL bytes": time * mib_per_second * resources.MIB, "backups": 20, "counts": {},
+                 "catalogue changes": changes_at(time), "nodes": [steady | node_at(time), steady | {"pid": time}]}
+                for time in range(0, seconds, 2)]
+
+    def others_than_level(self, node_at, **options):
+        verdicts = resources.verdicts(self.samples(node_at, **options), 2)
+        return {name: one.word for name, one in verdicts.items() if one.word != LEVEL}
+
+    def test_a_longer_run_tells_the_slowest_leak_from_a_swell(self):
+        def leak(time):
+            return {"memory, MiB": time * 4.2 / 1200}
+
+        def swell(time):
+            return {"memory, MiB": 3.5 * (1300 < time < 2000)}
+        self.assertFalse(resources.needs_longer(self.samples(lambda time: {}), 2))
+        for node_at, at_last in (leak, {"node 1: memory, MiB": GROWS}), (swell, {}):
+            self.assertTrue(resources.needs_longer(self.samples(node_at), 2))
+            self.assertEqual(self.others_than_level(node_at, seconds=3600), at_last)
 
     def test_each_resource_is_judged_after_the_warm_up(self):
         for name, tolerance in (resources.OF_PROCESS | resources.OF_DISK).items():

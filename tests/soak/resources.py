@@ -4,7 +4,7 @@ import os
 import pathlib
 import re
 
-from levelling import judge
+from levelling import LEVEL, judge
 
 MIB = 1 << 20
 WARM_UP_SECONDS = 600  # so long the groups remember sessions and the calls of SDKs
@@ -66,3 +66,8 @@ def verdicts(samples, restarting):
     found["backups, MiB"] = judge([(sample["WAL bytes"], sample["backups"]) for sample in late], CYCLE_BYTES,
                                   BACKUPS_TOLERANCE_MIB)
     return found
+
+
+def needs_longer(samples, restarting):
+    """The allocator's noise can pass for a small rise. Over a longer run a leak rises further, and noise does not."""
+    return any(verdict.word != LEVEL for verdict in verdicts(samples, restarting).values())

@@ -32,13 +32,28 @@ def set_up(load, seconds):
     return [feature for job in jobs for feature in job(load)]
 
 
-def run(load, seconds, record):
+def sample_times(seconds, needs_longer):
+    """Yields the time since the start for `seconds`, and as long again if `needs_longer()` says so by then."""
+    began = time.monotonic()
+    for end in seconds, 2 * seconds:
+        while (now := time.monotonic() - began) < end:
+            yield now
+            time.sleep(SAMPLE_SECONDS)
+        if end == seconds and not needs_longer():
+            return
+
+
+def run(load, options):
     """Returns the samples. It ends early if something fails."""
-    first, samples, began = load.site.nodes[0], [], time.monotonic()
+    def needs_longer():
+        return not options.ledger_only and resources.needs_longer(samples, upkeep.RESTARTING)
+    first, samples = load.site.nodes[0], []
     written, version = 0, (first_version := upkeep.metric(first, "catalogue_version"))
     for activity in load.activities:
         activity.start()
-    while (now := time.monotonic() - began) < seconds and not load.failures and not load.ledger.violations:
+    for now in sample_times(options.minutes * 60, needs_longer):
+        if load.failures or load.ledger.violations:
+            break
         if len(samples) % 3 == 0:
             written = upkeep.metric(first, "wal_written_bytes_total") or written
             version = upkeep.metric(first, "catalogue_version") or version
@@ -46,11 +61,10 @@ def run(load, seconds, record):
                         "nodes": [resources.sample_node(node) for node in load.site.nodes],
                         "backups": sum(resources.files_below(load.site.folder / "backups").values()),
                         "counts": load.all_counts()})
-        if record:
-            print(json.dumps(samples[-1]), file=record, flush=True)
+        if options.samples:
+            print(json.dumps(samples[-1]), file=options.samples, flush=True)
         if not first.pid():  # the restarts look at the others
             load.failures.append("node 1 has ended by itself")
-        time.sleep(SAMPLE_SECONDS)
     return samples
 
 
@@ -97,6 +111,7 @@ def report_work(load, features, earlier):
 def report_resources(samples):
     """Prints the verdicts, and returns the problems."""
     verdicts = resources.verdicts(samples, upkeep.RESTARTING)
+    print(f"after {samples[-1]['time'] / 60:.0f} minutes:")
     for name, verdict in verdicts.items():
         print(f"{name:30} {verdict.word}: {verdict.detail}")
     return [f"{name}: {verdict.word}" for name, verdict in verdicts.items() if verdict.word != levelling.LEVEL]
@@ -107,7 +122,7 @@ def soak(site, options):
     upkeep.adopt_nodes()
     load = Workload(site.start())
     features = set_up(load, options.minutes * 60)
-    samples = run(load, options.minutes * 60, options.samples)
+    samples = run(load, options)
     try:
         finish(load)
     except Exception:
@@ -123,7 +138,8 @@ def soak(site, options):
 
 def read_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--minutes", type=float, default=30, help="how long the load runs (default: %(default)s)")
+    parser.add_argument("--minutes", type=float, default=30,
+                        help="how long the load runs; twice that if a resource is not level (default: %(default)s)")
     parser.add_argument("--ledger-only", action="store_true", help="do not judge whether resources level off")
     parser.add_argument("--samples", metavar="FILE", help="write each sample as JSON")
     options = parser.parse_args()
