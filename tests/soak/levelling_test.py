@@ -52,8 +52,8 @@ class Runs(unittest.TestCase):
                  "catalogue changes": changes_at(time), "nodes": [steady | node_at(time), steady | {"pid": time}]}
                 for time in range(0, seconds, 2)]
 
-    def others_than_level(self, node_at, **options):
-        verdicts = resources.verdicts(self.samples(node_at, **options), 2)
+    def others_than_level(self, node_at, planned=1800, **options):
+        verdicts = resources.verdicts(self.samples(node_at, **options), 2, planned)
         return {name: one.word for name, one in verdicts.items() if one.word != LEVEL}
 
     def test_a_longer_run_tells_the_slowest_leak_from_a_swell(self):
@@ -62,10 +62,29 @@ class Runs(unittest.TestCase):
 
         def swell(time):
             return {"memory, MiB": 3.5 * (1300 < time < 2000)}
-        self.assertFalse(resources.needs_longer(self.samples(lambda time: {}), 2))
+        self.assertFalse(resources.needs_longer(self.samples(lambda time: {}), 2, 1800))
         for node_at, at_last in (leak, {"node 1: memory, MiB": GROWS}), (swell, {}):
-            self.assertTrue(resources.needs_longer(self.samples(node_at), 2))
+            self.assertTrue(resources.needs_longer(self.samples(node_at), 2, 1800))
             self.assertEqual(self.others_than_level(node_at, seconds=3600), at_last)
+
+    def test_the_planned_length_says_which_leak_is_found(self):
+        def leak(time):
+            return {"memory, MiB": time * 4.2 / 3000}
+        self.assertEqual(self.others_than_level(leak, seconds=3600), {})
+        self.assertEqual(self.others_than_level(leak, seconds=3600, planned=3600), {"node 1: memory, MiB": GROWS})
+
+    def test_a_slow_machine_finds_the_same_leak_per_cycle(self):
+        def leak(time):
+            return {"memory, MiB": time * 4.2 / (4 * resources.CYCLE_BYTES / resources.MIB)}
+        self.assertEqual(self.others_than_level(leak, seconds=3600, mib_per_second=1), {"node 1: memory, MiB": GROWS})
+
+    def test_a_wal_that_falls_less_far_is_level_and_one_that_leaks_is_not(self):
+        def wal(time):
+            floor = 200 + time / 6
+            return floor + (570 - floor) * (time % 200) / 200
+        self.assertEqual(self.others_than_level(lambda time: {"WAL, MiB": wal(time)}), {})
+        self.assertEqual(self.others_than_level(lambda time: {"WAL, MiB": wal(time) + time * 135 / 1200}),
+                         {"node 1: WAL, MiB": GROWS})
 
     def test_each_resource_is_judged_after_the_warm_up(self):
         for name, tolerance in (resources.OF_PROCESS | resources.OF_DISK).items():

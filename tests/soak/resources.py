@@ -15,6 +15,8 @@ CYCLE_BYTES = 7 * 64 * MIB
 OF_PROCESS = {"memory, MiB": 4, "descriptors": 6, "threads": 2}
 OF_DISK = {"WAL, MiB": 128, "bodies, MiB": 24, "other files, MiB": 0.5, "files beside the WAL": 3}
 BACKUPS_TOLERANCE_MIB = 24
+# How far the WAL falls depends on whether the groups take their snapshots together, and restarts shift them apart.
+JUDGED_BY_PEAKS = {"WAL, MiB"}
 
 
 def files_below(folder):
@@ -53,21 +55,23 @@ def filling_tables_mib(sample):
     return (min(sample["catalogue changes"], 65_536) * 512 + min(names, 100_000) * 1024) / MIB
 
 
-def verdicts(samples, restarting):
+def verdicts(samples, restarting, planned_seconds):
     """Returns a verdict for each resource. `restarting` is the number of the node whose process is not judged."""
     late = [sample for sample in samples if sample["time"] >= WARM_UP_SECONDS]
+    planned_end = max((sample["WAL bytes"] for sample in samples if sample["time"] < planned_seconds), default=0)
     found = {}
     for index in range(len(samples[0]["nodes"])):
         running = [(sample, sample["nodes"][index]) for sample in late if sample["nodes"][index]]
         for name, tolerance in (OF_DISK if index + 1 == restarting else OF_PROCESS | OF_DISK).items():
             series = [(sample["WAL bytes"], node[name] - (filling_tables_mib(sample) if "memory" in name else 0))
                       for sample, node in running if name in OF_DISK or node["pid"] == running[0][1]["pid"]]
-            found[f"node {index + 1}: {name}"] = judge(series, CYCLE_BYTES, tolerance)
+            found[f"node {index + 1}: {name}"] = judge(series, CYCLE_BYTES, tolerance, planned_end,
+                                                       max if name in JUDGED_BY_PEAKS else min)
     found["backups, MiB"] = judge([(sample["WAL bytes"], sample["backups"]) for sample in late], CYCLE_BYTES,
-                                  BACKUPS_TOLERANCE_MIB)
+                                  BACKUPS_TOLERANCE_MIB, planned_end)
     return found
 
 
-def needs_longer(samples, restarting):
-    """The allocator's noise can pass for a small rise. Over a longer run a leak rises further, and noise does not."""
-    return any(verdict.word != LEVEL for verdict in verdicts(samples, restarting).values())
+def needs_longer(samples, restarting, planned_seconds):
+    """Noise can pass for a small slope. With more samples that slope fades, and a leak's stays."""
+    return any(verdict.word != LEVEL for verdict in verdicts(samples, restarting, planned_seconds).values())

@@ -46,7 +46,7 @@ def sample_times(seconds, needs_longer):
 def run(load, options):
     """Returns the samples. It ends early if something fails."""
     def needs_longer():
-        return not options.ledger_only and resources.needs_longer(samples, upkeep.RESTARTING)
+        return not options.ledger_only and resources.needs_longer(samples, upkeep.RESTARTING, options.minutes * 60)
     first, samples = load.site.nodes[0], []
     written, version = 0, (first_version := upkeep.metric(first, "catalogue_version"))
     for activity in load.activities:
@@ -108,9 +108,9 @@ def report_work(load, features, earlier):
     return problems
 
 
-def report_resources(samples):
+def report_resources(samples, minutes):
     """Prints the verdicts, and returns the problems."""
-    verdicts = resources.verdicts(samples, upkeep.RESTARTING)
+    verdicts = resources.verdicts(samples, upkeep.RESTARTING, minutes * 60)
     print(f"after {samples[-1]['time'] / 60:.0f} minutes:")
     for name, verdict in verdicts.items():
         print(f"{name:30} {verdict.word}: {verdict.detail}")
@@ -129,7 +129,9 @@ def soak(site, options):
         load.failures.append(traceback.format_exc())
     problems = load.failures + load.ledger.violations[:20]
     earlier = {} if options.ledger_only else samples[len(samples) // 2]["counts"]
-    lacking = report_work(load, features, earlier) + ([] if options.ledger_only else report_resources(samples))
+    lacking = report_work(load, features, earlier)
+    if not options.ledger_only:
+        lacking += report_resources(samples, options.minutes)
     for number, node in enumerate(site.nodes if problems else [], 1):
         without_audit = [line for line in node.log().splitlines() if not line.startswith("{")]
         print(f"--- node {number}", *without_audit[-30:], sep="\n")
