@@ -370,18 +370,19 @@ void Upstreams::refuse_later(RequestId call, Error error) {
 }
 
 void Upstreams::cancel(RequestId call) {
-    const std::optional<Pending> was = take(call);
-    if (!was) return;
-    if (is_local(was->node)) {
-        if (was->at_node != 0) local_->cancel(was->at_node);
-        return;
-    }
-    auto node = nodes_.find(was->node);
-    if (node == nodes_.end() || was->at_node == 0 || was->link_number != node->second.link_number) return;
+    if (const std::optional<Pending> was = take(call)) withdraw(*was);
+}
+
+// Tells the node that nobody waits for the response. Otherwise a receive could go on and lease messages to nobody.
+void Upstreams::withdraw(const Pending& pending) {
+    if (pending.at_node == 0) return;
+    if (is_local(pending.node)) return local_->cancel(pending.at_node);
+    auto node = nodes_.find(pending.node);
+    if (node == nodes_.end() || pending.link_number != node->second.link_number) return;
     QUERN_ASSERT(node->second.link != nullptr);
     link::Link& link = *node->second.link;
-    if (link.cancel(was->at_node) && std::holds_alternative<ForwardDone>(was->done)) {
-        link.send(wire::encode_frame(wire::FrameKind::cancel, was->at_node, Buffer()));
+    if (link.cancel(pending.at_node) && std::holds_alternative<ForwardDone>(pending.done)) {
+        link.send(wire::encode_frame(wire::FrameKind::cancel, pending.at_node, Buffer()));
     }
 }
 
@@ -390,7 +391,10 @@ void Upstreams::cancel(RequestId call) {
 void Upstreams::on_answer(RequestId call, Result<wire::Frame> frame) {
     std::optional<Pending> pending = take(call);
     if (!pending) return;
-    if (!frame) return finish(std::move(*pending), std::move(frame.error()));
+    if (!frame) {
+        if (frame.error().code == ErrorCode::timed_out) withdraw(*pending);
+        return finish(std::move(*pending), std::move(frame.error()));
+    }
     if (frame->kind == wire::FrameKind::relay_failed) return relay_failed(std::move(*pending), *frame);
     judge(*pending, nullptr);
     if (auto* done = std::get_if<ForwardDone>(&pending->done)) {
@@ -477,7 +481,7 @@ void Upstreams::on_local_deadlines_due() {
         std::optional<Pending> pending = take(*due);
         QUERN_ASSERT(pending.has_value());
         QUERN_ASSERT(pending->deadline <= now);
-        if (pending->at_node != 0) local_->cancel(pending->at_node);
+        withdraw(*pending);
         finish(std::move(*pending), Error(ErrorCode::timed_out, "no response from this node's storage in time"));
     }
     arm_local_timer();

@@ -128,6 +128,7 @@ private:
     void end_link(std::unique_ptr<link::Link> link);
     RequestId add(const Route& route, std::variant<ForwardDone, QueryDone> done);
     std::optional<Pending> take(RequestId call);
+    void withdraw(const Pending& pending);
     void refuse_later(RequestId call, Error error);
     void send(RequestId call, wire::Relay request, wire::Encoded message, Instant deadline);
     uint64_t relay_locally(RequestId call, wire::Relay relay, wire::Encoded message);

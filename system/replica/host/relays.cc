@@ -55,7 +55,9 @@ void Relays::begin(uint64_t id, wire::Relay relay, Done done) {
         link->request(relay.kind, std::move(message), deadline, guard_.wrap([this, id](Result<wire::Frame> frame) {
             // Nobody waits for a request that was cancelled.
             if (!relayed_.contains(id)) return;
-            take(id).done(std::move(frame));
+            Relayed ended = take(id);
+            if (!frame && frame.error().code == ErrorCode::timed_out) withdraw(ended);
+            ended.done(std::move(frame));
         }),
                       relay.user);
     room_.add(relay.user, bytes);

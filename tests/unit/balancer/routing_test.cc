@@ -374,6 +374,20 @@ TEST_F(Routing, a_node_is_told_whether_an_earlier_attempt_may_be_done) {
     EXPECT_EQ(first, (std::vector<bool>{true, true, false}));
 }
 
+// Otherwise an abandoned receive could go on, and lease messages that nobody gets.
+TEST_F(Routing, an_attempt_that_timed_out_is_cancelled_while_the_call_goes_on) {
+    script_leader([](const Forwarded&) -> std::optional<wire::Response> { return std::nullopt; });
+    const FakeNode& node = *cluster.nodes.at(leader);
+    const Duration timeout = cluster.balancer_machine->env().tuning.attempt_timeout;
+    const uint64_t call = admin->send(send(true, 20'000));
+    cluster.run(timeout / 2);
+    const uint64_t attempt = cluster.client_forwards().back().id;
+    EXPECT_TRUE(node.cancelled.empty());
+    cluster.run(timeout);
+    EXPECT_EQ(node.cancelled, std::vector<uint64_t>{attempt});
+    EXPECT_FALSE(admin->answers.contains(call));
+}
+
 // Otherwise a client could fill a link that is full already: what waits for room is bounded, and cancels were not.
 TEST_F(Routing, what_never_left_is_not_cancelled_at_the_node) {
     FakeNode& node = *cluster.nodes.at(leader);

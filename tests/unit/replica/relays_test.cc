@@ -92,6 +92,16 @@ TEST_F(RelaysTest, one_that_was_cancelled_is_taken_back_and_not_answered) {
     EXPECT_TRUE(answers.empty());
 }
 
+TEST_F(RelaysTest, one_that_timed_out_is_cancelled_at_the_other_node) {
+    wire::Relay brief = relay(greedy);
+    brief.deadline_ms = 50;
+    relays->begin(1, std::move(brief), done(1));
+    begin(2, greedy);
+    wait();
+    EXPECT_EQ(answers, (Answers{{1, {ErrorCode::timed_out, Outcome::unknown}}}));
+    EXPECT_EQ(other().taken_back, (std::vector<uint64_t>{other().forwards.at(0)}));
+}
+
 // The link has lost the request, and is about to say so, when another user's request needs the room.
 TEST_F(NodeParts, what_is_displaced_while_its_link_reports_a_loss_is_in_doubt) {
     build(3);
