@@ -9,17 +9,32 @@
 
 namespace quern::replica {
 
-// Counts the voters that have room, but that the leader has to do without. If it needs a full one in their place, sends
-// would use up the reserve of that one, and then no delete could be committed either. A voter without a link may keep
-// up through a relay, but nothing is known of its room.
-static size_t count_absent(const GroupReplica& replica, const GroupHost& host, const std::vector<NodeId>& voters) {
+namespace {
+
+// Voters that have room, but that the leader cannot count on. If it needs a full one in their place, sends would use up
+// the reserve of that one, and then no delete could be committed either.
+struct Missing {
+    size_t absent = 0;
+    size_t unconfirmed = 0;  // presumed active by a new leader, but they have acknowledged nothing yet
+};
+
+// A voter without a link may keep up through a relay, but nothing is known of its room.
+Missing count_missing(const GroupReplica& replica, const GroupHost& host, const std::vector<NodeId>& voters) {
     const raft::Status status = replica.status();
-    if (!status.leader_ready) return 0;
-    return static_cast<size_t>(std::ranges::count_if(replica.peers(), [&](const raft::PeerStatus& peer) {
-        const bool is_absent = !peer.active && (peer.match < status.commit || !host.round_trip(peer.id));
-        return is_absent && !host.disk_full(peer.id) && metadata::has(voters, peer.id);
-    }));
+    Missing missing;
+    if (!status.leader_ready || PLANTED(absent_voter_has_room)) return missing;
+    for (const raft::PeerStatus& peer : replica.peers()) {
+        if (host.disk_full(peer.id) || !metadata::has(voters, peer.id)) continue;
+        if (peer.snapshotting || (!peer.active && (peer.match < status.commit || !host.round_trip(peer.id)))) {
+            ++missing.absent;
+        } else if (!peer.match) {
+            ++missing.unconfirmed;
+        }
+    }
+    return missing;
 }
+
+}  // namespace
 
 SpaceCheck::SpaceCheck(const GroupHost& host, const queue::GroupState& state, MessageRoom& room)
     : host_(host), state_(state), room_(room) {
@@ -57,7 +72,9 @@ std::optional<Error> SpaceCheck::check_disks() const {
 
 bool SpaceCheck::disks_are_full() const {
     const NodeId leader = replica_->status().leader;
-    return (leader && host_.disk_full(leader)) || check_majority().has_value();
+    if (leader && host_.disk_full(leader)) return true;
+    const std::optional<Error> refusal = check_majority();
+    return refusal && refusal->code == ErrorCode::insufficient_storage;
 }
 
 metadata::Shortage SpaceCheck::shortage(QueueId queue) const {
@@ -85,9 +102,11 @@ std::optional<Error> SpaceCheck::check_majority() const {
             std::count_if(voters->begin(), voters->end(), [this](NodeId voter) { return host_.disk_full(voter); }));
         if (full == 0) continue;
         const bool full_suffice = metadata::blocks_majority(full, voters->size());
-        const size_t unusable =
-            full + (full_suffice || PLANTED(absent_voter_has_room) ? 0 : count_absent(*replica_, host_, *voters));
-        if (!metadata::blocks_majority(unusable, voters->size())) continue;
+        const Missing missing = full_suffice ? Missing{} : count_missing(*replica_, host_, *voters);
+        const size_t unusable = full + missing.absent;
+        if (!metadata::blocks_majority(unusable + missing.unconfirmed, voters->size())) continue;
+        if (!metadata::blocks_majority(unusable, voters->size()))
+            return Error(ErrorCode::unavailable, "the new leader has not yet heard from a majority with disk space");
         return Error(ErrorCode::insufficient_storage,
                      fmt::format("too many replicas {}have full disks to form a majority; deletes and purges are still "
                                  "served",

@@ -60,6 +60,21 @@ TEST_F(SpaceCheckTest, messages_need_room_at_the_leader_and_at_a_majority) {
     EXPECT_EQ(check->refusal(orders)->actual, 2);
 }
 
+// Sends would commit through the full follower meanwhile, and use up the reserve that deletes need.
+TEST_F(SpaceCheckTest, a_new_leader_does_not_presume_that_the_follower_with_room_responds) {
+    followers.erase(3);
+    fill_disks({2});
+    ASSERT_TRUE(
+        world.run_until([this] { return parts->metadata_replica().status().leader_ready; }, Duration::seconds(20)));
+    EXPECT_EQ(check->refusal(orders).value_or(Error()).code, ErrorCode::unavailable);
+    EXPECT_EQ(check->shortage(orders), metadata::Shortage::none);
+    world.run_for(with.election_timeout);
+    EXPECT_FALSE(takes(orders));
+    EXPECT_EQ(check->shortage(orders), metadata::Shortage::disk_full);
+    fill_disks({3});
+    EXPECT_TRUE(takes(orders)) << "the follower that responds has room";
+}
+
 TEST_F(SpaceCheckTest, where_memory_runs_short_whoever_holds_much_is_refused_first) {
     parts->rooms[NodeId(3)].messages = 10;
     send(orders, 39);
