@@ -5,6 +5,7 @@
 
 #include "harness/checkers/check_reasons.h"
 #include "harness/scenarios/accounts.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -80,7 +81,7 @@ void ListingRun::on_page(const Result<wire::Response>& response) {
         const RunPlan& plan = bed_.plan();
         if (!plan.faults.faults.empty() || !plan.aims.empty() || plan.fault_points != 0 || plan.late_answers != 0)
             return;
-        if (throttles(plan.limits) && comes_of_faults(error.code)) return;
+        if (has_slow_limits(plan) && comes_of_faults(error.code)) return;
         return bed_.found("Q21", "a listing failed without any fault: " + error.to_string());
     }
     if (response->time.ms <= 0) bed_.found("Q15", "the answer to a listing has no cluster time");

@@ -64,7 +64,6 @@ wire::Response Tours::call(client::Client& client, wire::Operation operation, st
     wait(Duration::milliseconds(static_cast<int64_t>(random_.below(60))));
     if (lost_) return {};
     const std::string_view asked = wire::operation_name(operation);
-    const sim::SimTime began = bed_.now();
     AwaitedCall awaited(client, on_queue(std::move(operation)));
     std::optional<wire::Response>& answer = awaited.answer();
     if (!supervisor_.await([&answer] { return answer.has_value(); }, end_ - bed_.now())) {
@@ -77,7 +76,7 @@ wire::Response Tours::call(client::Client& client, wire::Operation operation, st
     expect(record == nullptr || (answer->queue == record->record.id && answer->group == record->record.group),
            "an answer names another queue or group than the record in it");
     if (std::find(codes.begin(), codes.end(), error.code) != codes.end()) return std::move(*answer);
-    if (!explained(error, bed_.now() - began)) {
+    if (!explained(error)) {
         bed_.found("Q23", fmt::format("{} of {} got {}; expected {}", asked, name_, error.to_string(),
                                       error_name(*codes.begin())));
     }
@@ -85,7 +84,7 @@ wire::Response Tours::call(client::Client& client, wire::Operation operation, st
     return {};
 }
 
-bool Tours::explained(const Error& error, Duration took) const {
+bool Tours::explained(const Error& error) const {
     // Lost tours leave users and queues behind.
     const CatalogueBounds& bounds = bed_.cluster().shape().tables.catalogue;
     const bool little_room = bounds.users_max < limits::users_max || bounds.queues_max < limits::queues_max ||
@@ -95,10 +94,7 @@ bool Tours::explained(const Error& error, Duration took) const {
     // A balancer that has forgotten names must assume that.
     const bool forgets = bed_.cluster().shape().tuning.freed_names_max < usual_tuning.freed_names_max &&
                          error.detail.starts_with("the queue was created after");
-    // Without faults, only a slow attempt is repeated. Its balancer gives up at most a tenth before the timeout.
-    const bool repeated = !calm() || took.to_milliseconds() * 10 >= int64_t{9} * bed_.plan().attempt_timeout_ms;
-    if (error.code == ErrorCode::queue_does_not_exist)
-        return (repeated || forgets) && error.outcome == Outcome::unknown;
+    if (error.code == ErrorCode::queue_does_not_exist) return (!calm() || forgets) && error.outcome == Outcome::unknown;
     const bool of_disk_or_link =
         error.code == ErrorCode::insufficient_storage || error.code == ErrorCode::protocol_error;
     return !calm() && (of_disk_or_link || comes_of_faults(error.code));

@@ -59,7 +59,7 @@ private:
     }
     void refused(wire::Operation operation, ErrorCode code) { call(client_, std::move(operation), {code}); }
     void expect(bool holds, const char* otherwise);
-    bool explained(const Error& error, Duration took) const;
+    bool explained(const Error& error) const;
     void wait(Duration length);
     // Waits until no balancer may go by a permission that was taken away.
     void await_revocation();

@@ -64,7 +64,8 @@ int64_t sweep_ms_per_message(const RunPlan& plan) {
 }
 
 // True if entries are so small and so few that the log cannot take a command of each caller within one attempt of a
-// balancer. Calls then stand in each other's way, and their repetitions add to it.
+// balancer, or the two that a call may need within one attempt of a client. Calls then stand in each other's way, and
+// their repetitions add to it.
 bool has_narrow_log(const RunPlan& plan) {
     NodeLimits limits;
     set_limits(plan.limits, limits);
@@ -74,7 +75,8 @@ bool has_narrow_log(const RunPlan& plan) {
     const size_t entries = soon_busy ? tuning.entries_at_once : tuning.entries_under_way_max;
     const auto at_once = static_cast<int64_t>(tuning.entry_commands_target * entries);
     const int64_t rounds = plan.clients * plan.hands / at_once;
-    return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > tuning.attempt_timeout;
+    const Duration patience = std::min(tuning.attempt_timeout, Duration::milliseconds(plan.attempt_timeout_ms) / 2);
+    return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > patience;
 }
 
 LatencyBounds latency_bounds(const RunPlan& plan) {
@@ -87,9 +89,7 @@ LatencyBounds latency_bounds(const RunPlan& plan) {
 
 // Adds what no event marks: limits that the workload may reach at any time, and cluster time that may have gone wrong.
 void add_lasting_excuses(Disturbances& disturbances, const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    if (throttles(plan.limits) || plan.sessions_max != 0 || has_narrow_log(plan) || has_narrow_watch(plan)) {
-        disturbances.add({"small_limits"});
-    }
+    if (has_slow_limits(plan) || plan.sessions_max != 0) disturbances.add({"small_limits"});
     if (plan.disk_mib < RunPlan{}.disk_mib || has_little_memory(plan))
         disturbances.add({"small_limits", Excuse::storage});
     const int64_t wrong_ns = clocks_go_wrong_at(plan, faults, Duration::milliseconds(plan.ping_ms));
@@ -172,9 +172,13 @@ bool has_little_memory(const RunPlan& plan) {
 }
 
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults) {
-    return !throttles(plan.limits) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
+    return !has_slow_limits(plan) && faults.empty() && plan.fault_points == 0 && plan.late_answers == 0 &&
            plan.sessions_max == 0 && plan.member_changes == 0 && plan.queue_moves == 0 && plan.attacks.empty() &&
            plan.bare_quorum == 0 && plan.small_disks == 0;
+}
+
+bool has_slow_limits(const RunPlan& plan) {
+    return throttles(plan.limits) || has_narrow_log(plan) || has_narrow_watch(plan);
 }
 
 bool has_narrow_watch(const RunPlan& plan) {
@@ -219,8 +223,7 @@ CheckOptions check_options(const RunPlan& plan, const std::vector<sim::Fault>& f
     options.revocation_ms = 5'000;
     options.sweep_ms_per_message = sweep_ms_per_message(plan);
     options.damage = std::any_of(faults.begin(), faults.end(), damages_disk);
-    if (undisturbed_before_drill(plan, faults) && plan.drill == 0 && !has_narrow_log(plan))
-        options.prompt_ms = wake_up_ms;
+    if (undisturbed_before_drill(plan, faults) && plan.drill == 0) options.prompt_ms = wake_up_ms;
     options.deletions_told =
         plan.attacks.empty() && plan.library_clients == 0 && plan.tours == 0 && plan.hot_queue == 0 && plan.topics == 0;
     options.changes_recorded = true;

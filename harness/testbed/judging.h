@@ -16,6 +16,9 @@ inline bool has_quick_hardware(const RunPlan& plan) { return plan.latency_us + p
 // made so far.
 bool undisturbed_before_drill(const RunPlan& plan, const std::vector<sim::Fault>& faults);
 
+// True if the plan's limits alone can make a request time out.
+bool has_slow_limits(const RunPlan& plan);
+
 // True if a balancer gets so few changes of the catalogue in an answer, and over so slow a link, that callers can make
 // them faster. A request that needs the newest catalogue then waits until they pause.
 bool has_narrow_watch(const RunPlan& plan);

@@ -139,5 +139,18 @@ TEST(Reasons, a_watch_is_narrow_only_with_small_answers_slow_links_and_many_call
     EXPECT_FALSE(narrow("latency_us 999\nsync_us 9000\nclients 2\nhands 1\nlimit_changes_per_answer_max 1\n"));
 }
 
+TEST(Reasons, a_run_without_faults_is_disturbed_by_a_narrow_watch_or_log) {
+    const auto undisturbed = [](const std::string& limits) {
+        const std::string slow_links = "latency_us 5000\nsync_us 8000\nclients 8\nhands 4\n";
+        return undisturbed_before_drill(RunPlan::parse(slow_links + limits).value(), {});
+    };
+    EXPECT_TRUE(undisturbed(""));
+    EXPECT_FALSE(undisturbed("limit_changes_per_answer_max 2\n"));
+    const std::string small_entries = "limit_entry_commands_target 1\nlimit_entries_under_way_max 4\n";
+    EXPECT_TRUE(undisturbed(small_entries));
+    EXPECT_FALSE(undisturbed(small_entries + "limit_attempt_timeout 100\n"));
+    EXPECT_FALSE(undisturbed(small_entries + "attempt_timeout_ms 200\n"));
+}
+
 }  // namespace
 }  // namespace quern::harness
