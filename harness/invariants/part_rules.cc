@@ -26,6 +26,11 @@ void PartRules::acknowledged(uint64_t number, Place place) {
     messages_[number].acknowledged = moment();
 }
 
+uint64_t PartRules::acknowledged_since(Moment began) const {
+    const auto counts = [began](const Message& one) { return one.acknowledged != never && one.acknowledged > began; };
+    return static_cast<uint64_t>(std::ranges::count_if(messages_, counts));
+}
+
 void PartRules::refused(uint64_t number) {
     Message& message = messages_.at(number);
     message.refused = true;

@@ -36,6 +36,7 @@ public:
     void purged(Moment began, const Error& error);
     // Takes the number of live messages in all parts.
     void counted(uint64_t live, Moment began);
+    uint64_t acknowledged_since(Moment began) const;
 
 private:
     static constexpr Moment never = UINT64_MAX;

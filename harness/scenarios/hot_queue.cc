@@ -11,6 +11,8 @@ namespace quern::harness {
 namespace {
 
 constexpr Duration spreads_within = Duration::seconds(30);
+// So many sends alone fill a partition in these runs (test_bed.cc). Without latency, the clients make 100 a second.
+constexpr int64_t hot_sends_per_second = 60;
 
 bool allow_parts(Administrator& administrator, uint64_t partitions) {
     wire::SetAttributesRequest change{{}, metadata::partitions_mask()};
@@ -94,9 +96,15 @@ std::string HotQueue::spread_and_gather() {
     if (!allow_parts(administrator_, HotClient::partitions)) return "the attributes of the hot queue cannot be set";
     mood_.sends = mood_.receives = true;
     // A new leader of the catalogue starts to watch the load afresh.
-    const bool spread = await(spreads_within + Duration::milliseconds(10 * plan.election_ms + 7 * plan.ping_ms),
-                              [this] { return records() > 1; });
-    if (!spread && has_usual_limits(plan) && has_quick_hardware(plan)) return "the hot queue has got no further part";
+    const Duration patience = spreads_within + Duration::milliseconds(10 * plan.election_ms + 7 * plan.ping_ms);
+    const PartRules::Moment loaded = rules_.moment();
+    if (!await(patience, [this] { return records() > 1; }) && has_usual_limits(plan)) {
+        // Clients wait for their responses, so slow hardware or a slow link to a node outside the core lowers the load.
+        const int64_t rate =
+            static_cast<int64_t>(rules_.acknowledged_since(loaded)) * 1000 / patience.to_milliseconds();
+        if (rate >= hot_sends_per_second) return "the hot queue has got no further part";
+        bed_.tell("load", fmt::format("is too light for another partition: {} sends a second", rate));
+    }
     const auto gathered = [this] { return records() == 1; };
     mood_.receives = false;
     supervisor_.wait(Duration::seconds(2));

@@ -109,10 +109,12 @@ TEST(SpoiledPartitions, a_sound_cluster_passes) {
 }
 
 TEST(SpoiledPartitions, a_hot_queue_does_not_spread) {
-    PartitionedCluster run(merging_hot_queue);
-    run.tuning().part_work_max = run.tuning().part_load_max = 1'000'000'000;
-    run.heat_a_queue();
-    run.expect(true, "L34", "the hot queue has got no further part");
+    for (const std::string hardware : {"", "latency_us 1000\nsync_us 4000\n"}) {
+        PartitionedCluster run(merging_hot_queue + hardware);
+        run.tuning().part_work_max = run.tuning().part_load_max = 1'000'000'000;
+        run.heat_a_queue();
+        run.expect(true, "L34", "the hot queue has got no further part");
+    }
 }
 
 TEST(SpoiledPartitions, a_hot_queue_keeps_messages) {
