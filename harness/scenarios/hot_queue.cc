@@ -1,6 +1,7 @@
 #include "harness/scenarios/hot_queue.h"
 
 #include "harness/plan/concerns.h"
+#include "harness/scenarios/partition_space.h"
 #include "harness/testbed/awaited_call.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
@@ -102,8 +103,13 @@ std::string HotQueue::spread_and_gather() {
         // Clients wait for their responses, so slow hardware or a slow link to a node outside the core lowers the load.
         const int64_t rate =
             static_cast<int64_t>(rules_.acknowledged_since(loaded)) * 1000 / patience.to_milliseconds();
-        if (rate >= hot_sends_per_second) return "the hot queue has got no further part";
-        bed_.tell("load", fmt::format("is too light for another partition: {} sends a second", rate));
+        if (rate < hot_sends_per_second) {
+            bed_.tell("load", fmt::format("is too light for another partition: {} sends a second", rate));
+        } else if (unused_groups_lack_space(bed_, supervisor_.core(), HotClient::queue)) {
+            bed_.tell("load", "needs another partition, but no group has disk space for it");
+        } else {
+            return "the hot queue has got no further part";
+        }
     }
     const auto gathered = [this] { return records() == 1; };
     mood_.receives = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/plan/concerns.h"
+#include "harness/scenarios/partition_space.h"
 #include "harness/testbed/footprint.h"
 #include "harness/testbed/judging.h"
 
@@ -60,31 +61,6 @@ private:
         for (sim::Machine* machine : bed_.cluster().storage_machines()) machine->fault_points().set_cut_groups(groups);
     }
 
-    // Only the core has been healed, and new partitions avoid the groups of a node that is short of space.
-    bool is_unhealed_and_short(NodeId node) {
-        return std::ranges::any_of(bed_.cluster().storage_machines(), [&](sim::Machine* machine) {
-            replica::ReplicaHost* host = bed_.cluster().host_on(*machine);
-            if (host == nullptr || host->self() != node || host->node_storage() == nullptr) return false;
-            return std::ranges::count(supervisor_.core(), machine) == 0 &&
-                   host->node_storage()->space() != storage::SpaceState::ok;
-        });
-    }
-
-    // True if some groups have no partition of the queue yet, and each of those has such a node.
-    bool unused_groups_lack_space(QueueId queue) {
-        if (record(queue) == nullptr) return false;
-        std::set<GroupId> used{metadata_group};
-        for (const metadata::Parts::Part& part : record(queue)->parts.all) used.insert(record(part.id)->group);
-        bool some = false;
-        for (const metadata::GroupRecord& group : newest_catalogue(bed_.cluster())->groups()) {
-            if (used.contains(group.id) || group.state != metadata::GroupStateKind::active) continue;
-            if (std::ranges::none_of(group.wanted(), [this](NodeId node) { return is_unhealed_and_short(node); }))
-                return false;
-            some = true;
-        }
-        return some;
-    }
-
     bool create() {
         const wire::CreateQueueRequest creation{
             {.partitions = ahead_partitions}, {}, metadata::QueuePolicies{.min_partitions = ahead_partitions}};
@@ -96,7 +72,7 @@ private:
         const sim::SimTime usual = bed_.now() + usual_time;
         const bool reached = created && supervisor_.poll(complete);
         if (reached && bed_.now() > usual) bed_.late("L34", "an idle queue lacks its minimum of partitions");
-        if (created && !reached && unused_groups_lack_space(created->queue)) return false;
+        if (created && !reached && unused_groups_lack_space(bed_, supervisor_.core(), ahead_queue)) return false;
         if (!expect(reached, "L34", "an idle queue does not get its minimum of partitions")) return false;
         std::set<GroupId> groups;
         for (const metadata::Parts::Part& part : record(created->queue)->parts.all) {

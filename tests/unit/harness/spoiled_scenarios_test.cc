@@ -117,6 +117,41 @@ TEST(SpoiledPartitions, a_hot_queue_does_not_spread) {
     }
 }
 
+// The last storage node stays outside the core, or has a full disk, or both.
+struct LastNode {
+    bool unhealed = true;
+    bool full = true;
+};
+
+void heat_a_queue_beside(PartitionedCluster& run, LastNode state) {
+    sim::Machine* last = run.cluster.storage_machines().back();
+    std::vector<sim::Machine*> core = run.cluster.machines();
+    if (state.unhealed) std::erase(core, last);
+    run.supervisor.keep_up(core);
+    last->disk().set_full(state.full);
+    run.supervisor.wait(Duration::seconds(10));  // until the planner knows
+    run.heat_a_queue();
+}
+
+TEST(SpoiledPartitions, a_hot_queue_need_not_spread_to_groups_of_a_full_node) {
+    for (const bool unhealed : {true, false}) {
+        PartitionedCluster run(merging_hot_queue);
+        heat_a_queue_beside(run, {.unhealed = unhealed});
+        run.expect(!unhealed, "L34", "the hot queue has got no further part");
+    }
+}
+
+TEST(SpoiledPartitions, a_hot_queue_does_not_spread_although_a_group_has_space) {
+    for (const bool full : {false, true}) {
+        SCOPED_TRACE(full);
+        // Of six nodes, the last is in only one of the two other groups.
+        PartitionedCluster run(merging_hot_queue + std::string(full ? "storage_nodes 6\n" : ""));
+        run.tuning().part_work_max = run.tuning().part_load_max = 1'000'000'000;
+        heat_a_queue_beside(run, {.full = full});
+        run.expect(true, "L34", "the hot queue has got no further part");
+    }
+}
+
 TEST(SpoiledPartitions, a_hot_queue_keeps_messages) {
     PartitionedCluster run(merging_hot_queue);
     std::optional<AwaitedCall> pause;
