@@ -79,8 +79,13 @@ void choose_drill(RunPlan& plan, uint64_t switches) {
     switch (drill) {
         // These keep a load going for many pings.
         case Drill::leader_dies: plan.ping_ms = 300; break;
-        case Drill::slow_node:
         case Drill::hand_over: plan.ping_ms = std::min<int64_t>(plan.ping_ms, 1'000); break;
+        // Every disk stalls now and then, for up to 20 ms. Three healthy replicas hide that, but the two beside a
+        // slow one cannot, and on top of a slow sync such stalls alone would double the p99.
+        case Drill::slow_node:
+            plan.ping_ms = std::min<int64_t>(plan.ping_ms, 1'000);
+            plan.sync_us = std::min<int64_t>(plan.sync_us, 1'000);
+            break;
         // The log must be cut during the drill.
         case Drill::churn:
             plan.segment_kib = std::min<int64_t>(plan.segment_kib, 256);

@@ -128,6 +128,17 @@ TEST(Switches, every_drill_is_drawn) {
     EXPECT_EQ(drills.size(), drill_count);
 }
 
+TEST(Switches, drills_that_allow_twice_the_latency_get_fast_disks) {
+    for (const Drill drill : {Drill::slow_node, Drill::hostile, Drill::grow_and_shrink}) {
+        int64_t slowest_sync_us = 0;
+        for (uint64_t seed = 1; seed <= 3'000; ++seed) {
+            const RunPlan plan = swarm_plan(seed);
+            if (plan.drill == static_cast<int64_t>(drill)) slowest_sync_us = std::max(slowest_sync_us, plan.sync_us);
+        }
+        EXPECT_EQ(slowest_sync_us, 1'000) << drill_name(drill);
+    }
+}
+
 TEST(Switches, the_load_is_neither_tiny_nor_huge) {
     for (const RunPlan& plan : default_swarm_plans()) {
         EXPECT_LT(expected_calls(plan), 11'000) << plan.seed;
