@@ -103,7 +103,11 @@ private:
     }
 
     void count_message(MessageKey key, const MessageStory& story) {
-        if (story.queue.empty()) return;
+        if (story.queue.empty()) {
+            // No recorded response shows the message, but a hostile client may have received it and tried to delete it.
+            for (const OpPart& deletion : story.deletes) allow_late(deletion.op->queue, *deletion.op);
+            return;
+        }
         IncarnationTally& tally = incarnations_[key.first];
         tally.accepted.add(story.known_ns(), 1);
         for (size_t i = 0; i < story.leases.size(); ++i) {
@@ -113,13 +117,18 @@ private:
         count_deletes(story, tally);
     }
 
+    // Raises the upper bound of late deletes, and returns true, if the queue can have ignored this delete.
     // Each attempt of a call that the group cannot recognise counts by itself, so only native calls have a bound.
-    void count_if_late(const MessageStory& story, const OpPart& deletion, IncarnationTally& tally) {
+    bool allow_late(const std::string& queue, const Operation& op) {
         constexpr uint64_t any_number = 1'000'000;
+        if (!op.possible() || index_.queue(queue).fifo || !index_.late_deletes(op).may_ignore) return false;
+        queues_[queue].maybe_late.add(op.invoked_ns, op.is_sqs() || op.hostile ? any_number : 1);
+        return true;
+    }
+
+    void count_if_late(const MessageStory& story, const OpPart& deletion, IncarnationTally& tally) {
         const Operation& op = *deletion.op;
-        if (!op.possible() || index_.queue(story.queue).fifo || !index_.late_deletes(op).may_ignore) return;
-        queues_[story.queue].maybe_late.add(op.invoked_ns, op.is_sqs() || op.hostile ? any_number : 1);
-        if (!op.ok() || deletion.use().result != ErrorCode::ok) return;
+        if (!allow_late(story.queue, op) || !op.ok() || deletion.use().result != ErrorCode::ok) return;
         if (!certainly_late_and_ignored(index_, story, deletion)) return;
         // A later receive shows that the message was still there, unless a longer retention has brought it back.
         const Operation& later = *story.leases.back().op;

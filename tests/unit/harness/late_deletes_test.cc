@@ -55,6 +55,22 @@ TEST(LateDeleteChecks, a_status_counts_each_ignored_one_once) {
     }
 }
 
+TEST(LateDeleteChecks, a_hostile_delete_can_be_late_for_a_message_that_no_response_shows) {
+    for (const bool accepts : {false, true}) {
+        for (const int64_t deleted_at : {2'100, 6'000}) {
+            WrittenHistory h;
+            h.history.accepts_late_deletes = accepts;
+            WrittenHistory::lose(h.send(10, "a", 1));
+            Operation& deletion = h.remove(deleted_at, 1, 1);
+            deletion.hostile = true;
+            WrittenHistory::lose(deletion);
+            Operation& status = h.add(OpKind::status, 5'000, 5'001);
+            status.counters = {.ready = 1, .live_bytes = 1, .sent = 1, .received = 2, .late_deletes_ignored = 1};
+            EXPECT_EQ(h.fails("Q14"), accepts || deleted_at > 5'001) << h.words;
+        }
+    }
+}
+
 TEST(LateDeleteChecks, a_duplicate_receive_can_make_a_delete_late_only_after_the_lease) {
     for (const int64_t deleted_at : {500, 2'100}) {
         WrittenHistory h;
