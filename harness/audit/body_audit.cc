@@ -85,7 +85,9 @@ void BodyAudit::check_new_voter(NodeId leader, GroupId group, NodeId learner) {
 void BodyAudit::check_disk(NodeId self, GroupId group) {
     if (cluster_.core(self, group) == nullptr || cluster_.has_lost_disk(self)) return;
     const sim::Platter& platter = cluster_.machine(self).disk().platter();
-    const DurableBodies files(platter, group);
+    replica::ReplicaHost& host = *cluster_.host(self);
+    const storage::NodeStorage& storage = *host.node_storage();
+    const DurableBodies files(platter, {storage.superblock().node_uuid, host.groups().at(group)->incarnation(), group});
     if (files.settled()) return;
     if (const std::string path = files.early_footer(); !path.empty()) {
         return cluster_.found("R17", fmt::format("{} has written the footer of {} before its records are durable",
@@ -96,8 +98,6 @@ void BodyAudit::check_disk(NodeId self, GroupId group) {
     if (log == nullptr) return;
     const std::pair now(log->snapshot, platter.directory_point());
     if (std::exchange(read_at_[{self, group}], now) == now) return;
-    replica::ReplicaHost& host = *cluster_.host(self);
-    const storage::NodeStorage& storage = *host.node_storage();
     const std::vector<BodyRef> safe = files.safe();
     const auto at_risk = find_live_body(host, group, log->snapshot, [&](const BodyRef& body) {
         return !std::binary_search(safe.begin(), safe.end(), body) && storage.stores_body(group, body) &&

@@ -7,13 +7,14 @@
 
 #include "sim/world/platter.h"
 #include "system/base/body_ref.h"
+#include "system/storage/bodies/body_format.h"
 
 namespace quern::harness {
 
 class DurableBodies {
 public:
-    // The platter must not change while this object lives.
-    DurableBodies(const sim::Platter& platter, GroupId group);
+    // `owner` identifies the replica; its number is ignored. The platter must not change while this object lives.
+    DurableBodies(const sim::Platter& platter, const storage::BodySegmentId& owner);
 
     // True if a power cut could not change any of the group's files.
     bool settled() const;
@@ -30,7 +31,10 @@ private:
         bool name_is_durable = false;
     };
 
+    uint32_t tag_of(const File& file) const;
+
     const sim::Platter& platter_;
+    storage::BodySegmentId owner_;
     std::vector<File> files_;  // without removed ones, even if the removal is not durable yet
 };
 
