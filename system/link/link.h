@@ -115,6 +115,8 @@ public:
     const std::vector<std::string>& balancers() const { return balancers_; }
     // Returns how many bytes the connection has not yet taken.
     size_t queued_bytes() const { return connection_ == nullptr ? 0 : connection_->queued_bytes(); }
+    // Returns how many bytes the network has taken on the present connection.
+    uint64_t delivered_bytes() const { return connection_ == nullptr ? 0 : connection_->delivered_bytes(); }
     // Returns when the last bytes came on the present connection.
     Instant heard() const { return connection_ == nullptr ? Instant{} : connection_->heard(); }
     // Returns the shortest time in which the peer ever answered a greeting. It shows how far away the peer is.

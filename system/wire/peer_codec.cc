@@ -20,13 +20,13 @@ Encoded encode(const Ping& message) {
 
 Encoded encode(const Pong& message) {
     FlatBufferBuilder builder(128);
-    std::vector<uint32_t> reaches;
-    for (const NodeId node : message.reaches) reaches.push_back(node.value);
-    const auto nodes = builder.CreateVector(reaches);
-    const auto root = fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
-                                     message.room.messages, message.room.disk_bytes, message.lacks_time, message.level,
-                                     message.ready, message.messages_max, message.messages_held, message.impairments,
-                                     message.time.time_of_day.ms, message.time.lead_ms, message.time.jumped_after.ms);
+    const auto nodes = make_nodes(builder, message.reaches);
+    const auto slow_peers = message.slow_peers.empty() ? 0 : make_nodes(builder, message.slow_peers);
+    const auto root =
+        fb::CreatePong(builder, message.sent.ns, message.wall.earliest.ns, message.wall.latest.ns, nodes,
+                       message.room.messages, message.room.disk_bytes, message.lacks_time, message.level, message.ready,
+                       message.messages_max, message.messages_held, message.impairments, message.time.time_of_day.ms,
+                       message.time.lead_ms, message.time.jumped_after.ms, slow_peers);
     return {finish(builder, root, pong_identifier), {}};
 }
 
@@ -57,6 +57,8 @@ Result<Pong> decode_pong(const Frame& frame) {
     Reader reader(frame.head_bytes);
     const size_t count = reader.count(from.reaches(), limits::nodes_max);
     for (size_t i = 0; i < count; ++i) pong.reaches.push_back(NodeId(from.reaches()->Get(Reader::index(i))));
+    pong.slow_peers = read_nodes(reader, from.slow_peers());
+    reader.require(pong.slow_peers.size() <= limits::nodes_max, "a list is too long");
     if (!reader.ok()) return reader.failure();
     return pong;
 }

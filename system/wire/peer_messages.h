@@ -41,6 +41,7 @@ struct Pong {
     uint64_t messages_held = 0;
     metadata::Impairments impairments = 0;  // that the answerer knows of without a test write
     TimeReport time{};
+    std::vector<NodeId> slow_peers{};  // those of `reaches` that respond slowly, sorted
 };
 Encoded encode(const Ping& message);
 Encoded encode(const Pong& message);

@@ -368,6 +368,8 @@
       "a leader whose disk is full does not hand over") \
     X(better_leader_ignored, "replica", \
       "a leader that reaches fewer replicas than another node does not hand over") \
+    X(slow_leader_stays, "replica", \
+      "a leader whose links to the majority are slow does not hand over") \
     X(leader_without_time_stays, "replica", \
       "a leader that has no cluster time does not hand over") \
     X(sleeper_ignores_silence, "replica", \

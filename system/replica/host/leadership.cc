@@ -1,5 +1,7 @@
 #include "system/replica/host/leadership.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "system/base/planted/planted_bug.h"
@@ -18,6 +20,10 @@ size_t Leadership::voters_in_reach(const GroupReplica& group, NodeId node) const
     return links_.reachability().voters_in_reach(group.configuration().voters, node, now());
 }
 
+bool Leadership::has_fast_majority(const GroupReplica& group, NodeId node) const {
+    return links_.reachability().has_fast_majority(group.configuration().voters, node, now());
+}
+
 std::vector<Successor> Leadership::successors(const GroupReplica& group) const {
     const LogIndex commit = group.status().commit;
     std::vector<Successor> successors;
@@ -32,6 +38,7 @@ std::vector<Successor> Leadership::successors(const GroupReplica& group) const {
         one.disk_full = host_.disk_full(peer.id);
         one.lacks_time = links_.lacks_time(peer.id);
         one.voters_in_reach = voters_in_reach(group, peer.id);
+        one.has_fast_majority = has_fast_majority(group, peer.id);
         successors.push_back(one);
     }
     return successors;
@@ -44,15 +51,21 @@ void Leadership::hand_to(GroupReplica& group, NodeId better) {
 void Leadership::move_to_best_connected() {
     for (GroupReplica* group : led()) {
         const size_t own_reach = voters_in_reach(*group, self());
-        if (own_reach == group->configuration().voters.size()) continue;
-        const NodeId better = best_connected(successors(*group), own_reach);
+        const bool is_fast = has_fast_majority(*group, self()) || PLANTED(slow_leader_stays);
+        if (is_fast && own_reach == group->configuration().voters.size()) continue;
+        const NodeId better = best_connected(successors(*group), own_reach, is_fast);
         if (!better || PLANTED(better_leader_ignored) || !moves_.track_better_leader(group->group(), better, now()))
             continue;
-        host_.env().log.write(LogLevel::info,
-                              {"host", "leadership_given", {.node = better.value, .group = group->group().value}},
-                              "node " + std::to_string(better.value) + " reaches more replicas of group " +
-                                  std::to_string(group->group().value) + ": transferring the leadership to it");
+        const bool is_faster = !is_fast && has_fast_majority(*group, better);
+        const bool reaches_more = voters_in_reach(*group, better) > own_reach;
+        host_.env().log.write(
+            LogLevel::info, {"host", "leadership_given", {.node = better.value, .group = group->group().value}},
+            fmt::format("node {} {} replicas of group {}: transferring the leadership to it", better.value,
+                        reaches_more ? "reaches more" : "has faster links to the", group->group().value));
+        // Under load, a transfer cannot finish if a round trip is longer than the election timeout.
+        const bool is_retry = moves_.moved_lately(group->group(), now());
         hand_to(*group, better);
+        if (is_retry && is_faster) group->step_down();
     }
 }
 
@@ -128,7 +141,8 @@ void Leadership::adapt_elections() {
         const std::vector<NodeId>& voters = group->configuration().voters;
         std::vector<NodeId> unfit;
         for (const NodeId voter : voters) {
-            const bool cut_off = voters_in_reach(*group, voter) <= voters.size() / 2;
+            const bool cut_off = voters_in_reach(*group, voter) <= voters.size() / 2 ||
+                                 links_.reachability().is_slower_leader(voters, voter, now());
             if (cut_off || host_.disk_full(voter) || links_.lacks_time(voter)) unfit.push_back(voter);
         }
         group->set_unfit(std::move(unfit));

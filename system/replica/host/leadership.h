@@ -1,6 +1,6 @@
-// Decides which groups this node should lead. It hands leadership to a voter that reaches more of the others, gives it
-// up when this node's disk is bad or full or it has no cluster time, and sets how long groups wait for a silent leader.
-// It is called at each round of pings. The decisions are pure (peers/successor.h, peers/leader_moves.h).
+// Decides which groups this node should lead. It hands leadership to a voter with more or faster links to the others,
+// gives it up when this node's disk is bad or full or it has no cluster time, and sets how long groups wait for a silent
+// leader. It is called at each round of pings. The decisions are pure (peers/successor.h, peers/leader_moves.h).
 #pragma once
 
 #include <map>
@@ -59,6 +59,7 @@ private:
     std::vector<GroupReplica*> led() const;
     std::vector<Successor> successors(const GroupReplica& group) const;
     size_t voters_in_reach(const GroupReplica& group, NodeId node) const;
+    bool has_fast_majority(const GroupReplica& group, NodeId node) const;
     NodeId with_room(const GroupReplica& group) const;
     void leave(GroupReplica& group);
     void hand_to(GroupReplica& group, NodeId better);

@@ -70,7 +70,8 @@ wire::Pong PeerService::answer_ping(const wire::Ping& ping) const {
             .messages_max = groups_.message_room().max(),
             .messages_held = groups_.message_room().held(),
             .impairments = impairments,
-            .time = links_.clock().correction().report(host_.env().clock.now())};
+            .time = links_.clock().correction().report(host_.env().clock.now()),
+            .slow_peers = links_.reachability().slow_peers()};
 }
 
 // Returns the room that is reported to other nodes. It is zero only for a full disk, or memory far beyond its limit:

@@ -94,17 +94,18 @@ void PeerLinks::ping() {
     without_time_since_ = clock_.time(now) ? std::nullopt : std::optional(without_time_since_.value_or(now));
     for (auto& [id, peer] : peers_) {
         if (!peer.link->up()) continue;
+        const uint64_t delivered = peer.link->delivered_bytes();
         peer.link->request(wire::FrameKind::ping, wire::encode(wire::Ping{now}), now + ping_patience(),
-                           guard_.wrap([this, node = id, now](Result<wire::Frame> frame) {
+                           guard_.wrap([this, node = id, now, delivered](Result<wire::Frame> frame) {
                                if (!frame) return handler_.on_link_changed(node, raft::LinkChange::lost);
                                Result<wire::Pong> pong = wire::decode_pong(*frame);
-                               if (pong && has(node)) on_pong(node, now, std::move(*pong));
+                               if (pong && has(node)) on_pong(node, now, delivered, std::move(*pong));
                            }));
     }
 }
 
 // `sent` is our own note of when the ping left. The time that the peer echoes could be anything.
-void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
+void PeerLinks::on_pong(NodeId node, Instant sent, uint64_t delivered_before, wire::Pong pong) {
     const Instant now = env_.clock.now();
     Peer& peer = peers_.at(node);
     peer.room = pong.room;
@@ -116,6 +117,8 @@ void PeerLinks::on_pong(NodeId node, Instant sent, wire::Pong pong) {
     peer.alive_at = sent;
     peer.answers.add(now - sent, now);
     reachability_.on_pong(node, std::move(pong.reaches), now);
+    reachability_.on_round_trip(node, now - sent, peer.link->delivered_bytes() - delivered_before,
+                                std::move(pong.slow_peers));
     clock_.sample(node, sent, now, pong.wall, pong.time);
     if (std::exchange(peer.level, std::max(pong.level, fixed_level)) == 0) handler_.on_peer_met(node);
     handler_.on_pong();

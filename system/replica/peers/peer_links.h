@@ -154,7 +154,7 @@ private:
     };
     Duration link_patience() const;
     void add_peer(const metadata::NodeRecord& node);
-    void on_pong(NodeId peer, Instant sent, wire::Pong pong);
+    void on_pong(NodeId peer, Instant sent, uint64_t delivered_before, wire::Pong pong);
     void look_for_death(NodeId peer);
     void report_death(NodeId peer);
     void log_refusal(const link::Link& link, const Error& reason);

@@ -13,14 +13,15 @@ bool can_lead(const Successor& one, size_t voters) {
 
 }  // namespace
 
-NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach) {
+NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach, bool own_fast_majority) {
     NodeId best;
-    size_t most = own_reach;
+    std::tuple most{own_fast_majority, own_reach};
     for (const Successor& one : successors) {
         if (one.recovering || !one.answers || one.disk_full || one.lacks_time) continue;
-        if (one.voters_in_reach <= most) continue;
+        const std::tuple rank{one.has_fast_majority, one.voters_in_reach};
+        if (rank <= most) continue;
         best = one.node;
-        most = one.voters_in_reach;
+        most = rank;
     }
     return best;
 }

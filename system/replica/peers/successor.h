@@ -18,11 +18,12 @@ struct Successor {
     bool disk_full = false;
     bool lacks_time = false;  // it has no cluster time, so it would refuse every command
     size_t voters_in_reach = 0;
+    bool has_fast_majority = false;  // see Reachability
 };
 
-// Returns the one that reaches most of the group's voters; 0 if none reaches more than `own_reach`, as many as the
-// leader reaches. That number only grows with each move, so leadership does not go in circles.
-NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach);
+// Returns the one that reaches most of the group's voters, preferring any with a fast majority; 0 if none ranks above
+// the leader itself. The rank only grows with each move, so leadership does not go in circles.
+NodeId best_connected(const std::vector<Successor>& successors, size_t own_reach, bool own_fast_majority);
 // Returns a successor for a leader that has to go: the one with the longest log, if possible one that can lead at once
 // and has room on its disk, and among these one that has a cluster time. 0: there is no voter at all.
 NodeId most_complete(const std::vector<Successor>& successors);

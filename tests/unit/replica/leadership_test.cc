@@ -47,6 +47,21 @@ struct LeadershipTest : NodeParts {
         }
         return rounds;
     }
+    void delay_links_of_leader(Duration one_way) {
+        for (const auto& [id, follower] : followers) {
+            const uint32_t other = world.find("n" + std::to_string(id))->index();
+            const sim::LinkOptions link{.latency = {one_way, {}, 0, {}}};
+            world.fabric().set_link(machine.index(), other, link);
+            world.fabric().set_link(other, machine.index(), link);
+        }
+    }
+    // Makes up to 30 rounds of pings, and stops once `done` holds.
+    void seek_better_leader(const std::function<bool()>& done) {
+        for (int i = 0; i < 30 && !done(); ++i) {
+            ping();
+            leadership->move_to_best_connected();
+        }
+    }
     std::optional<Leadership> leadership;
 };
 
@@ -96,6 +111,35 @@ TEST_F(LeadershipTest, a_node_that_reaches_no_more_is_no_better_leader) {
         leadership->move_to_best_connected();
     }
     EXPECT_TRUE(offered().empty());
+}
+
+TEST_F(LeadershipTest, a_leader_with_slow_links_hands_over_and_steps_down_if_that_fails) {
+    begin(3);
+    delay_links_of_leader(Duration::milliseconds(110));
+    seek_better_leader([this] { return !offered().empty(); });
+    EXPECT_EQ(followers[2]->asked_to_lead, (std::set<GroupId>{metadata_group, data_group}));
+    EXPECT_TRUE(leads(1));
+    seek_better_leader([this] { return !leads(1); });
+    EXPECT_FALSE(leads(1));
+}
+
+TEST_F(LeadershipTest, a_leader_stays_if_all_links_are_slow) {
+    begin(3);
+    delay_links_of_leader(Duration::milliseconds(110));
+    followers[2]->slow_peers = {NodeId(3)};
+    seek_better_leader([this] { return !leads(1); });
+    EXPECT_TRUE(offered().empty());
+    EXPECT_TRUE(leads(1));
+}
+
+TEST_F(LeadershipTest, a_peer_with_slow_links_is_not_the_first_to_succeed) {
+    begin(3);
+    followers[3]->slow_peers = {NodeId(1), NodeId(2)};
+    ping();
+    leadership->adapt_elections();
+    ping();
+    EXPECT_TRUE(followers[2]->first_successor.contains(data_group));
+    EXPECT_FALSE(followers[3]->first_successor.contains(data_group));
 }
 
 TEST_F(LeadershipTest, whoever_has_had_no_time_for_a_while_hands_over_to_one_who_has) {

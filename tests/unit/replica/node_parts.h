@@ -113,6 +113,7 @@ public:
         session_->send(wire::encode_frame(kind, request, std::move(message.head), std::move(message.attachments)));
     }
 
+    std::vector<NodeId> slow_peers;
     std::vector<NodeId> reaches;
     Duration clock_error;
     bool lacks_time = false;
@@ -143,7 +144,8 @@ private:
         if (frame.kind == wire::FrameKind::ping) {
             const WallReading wall = env_.clock.wall();
             const WallReading shown{{wall.earliest.ns + clock_error.ns}, {wall.latest.ns + clock_error.ns}};
-            const wire::Pong pong{wire::decode_ping(frame)->sent, shown, reaches, {}, lacks_time};
+            wire::Pong pong{wire::decode_ping(frame)->sent, shown, reaches, {}, lacks_time};
+            pong.slow_peers = slow_peers;
             answer(frame.request_id, wire::FrameKind::pong, wire::encode(pong));
         }
         if (frame.kind != wire::FrameKind::raft) return;

@@ -23,6 +23,7 @@ std::vector<Successor> draw_successors() {
         one.disk_full = *rc::gen::arbitrary<bool>();
         one.lacks_time = *rc::gen::inRange(0, 4) == 0;
         one.voters_in_reach = *rc::gen::inRange<size_t>(1, voters + 1);
+        one.has_fast_majority = one.voters_in_reach > voters / 2;
     }
     return successors;
 }
@@ -38,7 +39,7 @@ const Successor& found(const std::vector<Successor>& successors, NodeId node) {
 RC_GTEST_PROP(Successor, the_best_connected_reaches_more_than_the_leader, ()) {
     const std::vector<Successor> successors = draw_successors();
     const size_t own = *rc::gen::inRange<size_t>(1, voters + 1);
-    const NodeId best = best_connected(successors, own);
+    const NodeId best = best_connected(successors, own, own > voters / 2);
     for (const Successor& one : successors) {
         const bool fit =
             one.answers && !one.recovering && !one.disk_full && !one.lacks_time && one.voters_in_reach > own;
@@ -47,6 +48,15 @@ RC_GTEST_PROP(Successor, the_best_connected_reaches_more_than_the_leader, ()) {
     if (!best) return;
     const Successor& chosen = found(successors, best);
     RC_ASSERT(chosen.answers && !chosen.recovering && !chosen.disk_full && chosen.voters_in_reach > own);
+}
+
+TEST(Successor, a_fast_majority_counts_for_more_than_reach) {
+    const Successor slow{.node = NodeId(2), .match = {}, .answers = true, .voters_in_reach = 5};
+    const Successor fast{
+        .node = NodeId(3), .match = {}, .answers = true, .voters_in_reach = 3, .has_fast_majority = true};
+    EXPECT_EQ(best_connected({slow, fast}, 5, false), fast.node);
+    EXPECT_EQ(best_connected({slow, fast}, 3, true), NodeId{});
+    EXPECT_EQ(best_connected({slow}, 5, false), NodeId{});
 }
 
 RC_GTEST_PROP(Successor, one_with_room_can_lead_at_once, ()) {

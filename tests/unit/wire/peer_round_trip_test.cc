@@ -192,14 +192,24 @@ TEST(PeerRoundTrip, leading) {
 TEST(PeerRoundTrip, ping_and_pong) {
     const Ping ping{Instant{123}};
     EXPECT_EQ(decode_ping(samples::frame_of(FrameKind::ping, encode(ping)))->sent, ping.sent);
-    const Pong pong{
-        Instant{-5},     {WallTime{10}, WallTime{20}}, {NodeId(3), NodeId(5)}, {7, 8}, true, 9, false, 11, 12, 13,
-        {{14}, 15, {16}}};
+    const Pong pong{Instant{-5},
+                    {WallTime{10}, WallTime{20}},
+                    {NodeId(3), NodeId(5)},
+                    {7, 8},
+                    true,
+                    9,
+                    false,
+                    11,
+                    12,
+                    13,
+                    {{14}, 15, {16}},
+                    {NodeId(5)}};
     const Pong out = decode_pong(samples::frame_of(FrameKind::pong, encode(pong))).value();
     EXPECT_EQ(out.sent, pong.sent);
     EXPECT_EQ(out.wall.earliest, pong.wall.earliest);
     EXPECT_EQ(out.wall.latest, pong.wall.latest);
     EXPECT_EQ(out.reaches, pong.reaches);
+    EXPECT_EQ(out.slow_peers, pong.slow_peers);
     EXPECT_EQ(out.room, pong.room);
     EXPECT_TRUE(out.lacks_time);
     EXPECT_EQ(out.level, 9u);

@@ -61,6 +61,7 @@ metadata::Nodes LoadMeter::fit_to_lead(const GroupReplica& group) const {
         if (peer.match.plus(host_.env().tuning.entries_under_way_max) < group.status().commit) continue;
         if (!links_.is_ready(peer.id) || now - links_.level(peer.id).second < host_.env().tuning.leader_rest) continue;
         if (host_.room(peer.id).disk_bytes != Room::plenty || links_.lacks_time(peer.id)) continue;
+        if (links_.reachability().is_slower_leader(voters, peer.id, now)) continue;
         if (links_.reachability().voters_in_reach(voters, peer.id, now) == voters.size()) fit.push_back(peer.id);
     }
     std::ranges::sort(fit);
