@@ -8,6 +8,16 @@
 
 namespace quern::replica {
 
+namespace {
+
+// True if these followers can elect a leader without the present one, whose log may be too long to vote for them.
+bool can_elect(const std::vector<Successor>& followers, size_t voters) {
+    const auto able = std::ranges::count_if(followers, [](const auto& one) { return one.answers && !one.recovering; });
+    return static_cast<size_t>(able) > voters / 2;
+}
+
+}  // namespace
+
 std::vector<GroupReplica*> Leadership::led() const {
     std::vector<GroupReplica*> led;
     for (const auto& [id, group] : groups_.replicas()) {
@@ -65,7 +75,8 @@ void Leadership::move_to_best_connected() {
         // Under load, a transfer cannot finish if a round trip is longer than the election timeout.
         const bool is_retry = moves_.moved_lately(group->group(), now());
         hand_to(*group, better);
-        if (is_retry && is_faster) group->step_down();
+        if (is_retry && is_faster && can_elect(successors(*group), group->configuration().voters.size()))
+            group->step_down();
     }
 }
 

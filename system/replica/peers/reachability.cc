@@ -12,10 +12,11 @@ void Reachability::on_pong(NodeId peer, std::vector<NodeId> reaches, Instant now
 
 void Reachability::on_round_trip(NodeId peer, Duration took, uint64_t bytes_sent, std::vector<NodeId> slow_peers) {
     Peer& one = peers_[peer];
-    const bool was_slow = took > slow_round_trip && bytes_sent <= busy_link_bytes;
+    one.slow_peers = std::move(slow_peers);
+    const bool was_slow = took > slow_round_trip;
+    if (was_slow && bytes_sent > busy_link_bytes) return;
     one.is_slow = one.last_ping_was_slow && was_slow;
     one.last_ping_was_slow = was_slow;
-    one.slow_peers = std::move(slow_peers);
 }
 
 bool Reachability::reaches(NodeId node, Instant now) const {

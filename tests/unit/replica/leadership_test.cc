@@ -123,6 +123,15 @@ TEST_F(LeadershipTest, a_leader_with_slow_links_hands_over_and_steps_down_if_tha
     EXPECT_FALSE(leads(1));
 }
 
+TEST_F(LeadershipTest, a_leader_with_slow_links_does_not_step_down_if_the_others_cannot_elect) {
+    begin(3);
+    delay_links_of_leader(Duration::milliseconds(110));
+    followers[3]->is_recovering = true;
+    seek_better_leader([this] { return !leads(1); });
+    EXPECT_EQ(offered(), (std::vector<uint32_t>{2}));
+    EXPECT_TRUE(leads(1));
+}
+
 TEST_F(LeadershipTest, a_leader_stays_if_all_links_are_slow) {
     begin(3);
     delay_links_of_leader(Duration::milliseconds(110));

@@ -113,6 +113,7 @@ public:
         session_->send(wire::encode_frame(kind, request, std::move(message.head), std::move(message.attachments)));
     }
 
+    bool is_recovering = false;
     std::vector<NodeId> slow_peers;
     std::vector<NodeId> reaches;
     Duration clock_error;
@@ -160,6 +161,7 @@ private:
         reply.to = message.from;
         reply.term = message.term;
         reply.context = message.context;
+        reply.recovering = is_recovering;
         switch (message.kind) {
             case MessageKind::pre_vote_request: reply.kind = MessageKind::pre_vote_response; break;
             case MessageKind::vote_request: reply.kind = MessageKind::vote_response; break;

@@ -44,6 +44,14 @@ TEST_F(SlowLinks, a_busy_node_keeps_its_fast_majority_whatever_its_peers_measure
     EXPECT_FALSE(reach.has_fast_majority(voters, self, start));
 }
 
+TEST_F(SlowLinks, a_slow_link_stays_slow_while_it_is_busy_until_a_ping_is_fast) {
+    for (int i = 0; i < 2; ++i) pong(two, slow);
+    pong(two, slow, {}, Reachability::busy_link_bytes + 1);
+    EXPECT_EQ(reach.slow_peers(), std::vector{two});
+    pong(two, fast, {}, Reachability::busy_link_bytes + 1);
+    EXPECT_TRUE(reach.slow_peers().empty());
+}
+
 TEST_F(SlowLinks, a_node_with_only_slow_links_has_no_fast_majority) {
     for (const NodeId peer : {two, three, two}) pong(peer, slow);
     EXPECT_TRUE(reach.has_fast_majority(voters, self, start));
