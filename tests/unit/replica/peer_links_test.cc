@@ -251,6 +251,32 @@ TEST_F(PeerLinksTest, a_peer_cannot_say_how_long_its_answer_took) {
     EXPECT_LT(links.slowest_answer(), Duration::milliseconds(10));
 }
 
+TEST_F(PeerLinksTest, a_distant_peer_is_slow_but_one_whose_pings_wait_behind_data_is_not) {
+    const uint32_t own = world.find("n1")->index();
+    world.fabric().set_link(own, world.find("n2")->index(), {.bytes_per_second = 3 << 20});
+    const sim::LinkOptions distant{.latency = {Duration::milliseconds(200), {}, 0, {}}};
+    world.fabric().set_link(own, world.find("n3")->index(), distant);
+    wire::SnapshotChunk chunk;
+    chunk.bytes = Buffer::copy_of(std::string(68 << 10, 'x'));
+    const Clock& clock = LinkedNode::of(world, "n1").clock;
+    for (int round = 0; round < 11; ++round) {
+        links.ping();
+        for (int i = 0; i < 25; ++i) {  // a little more than the link can carry
+            links.ask(NodeId(2), wire::FrameKind::snapshot_chunk, wire::encode(chunk),
+                      clock.now() + Duration::seconds(10), [](const Result<wire::Frame>&) {});
+            world.run_for(Duration::milliseconds(20));
+        }
+    }
+    EXPECT_GT(links.slowest_answer(), Duration::milliseconds(250)) << "the pings to node 2 waited";
+    EXPECT_EQ(take_news(), News{});
+    EXPECT_EQ(links.reachability().slow_peers(), std::vector{NodeId(3)});
+
+    world.fabric().set_link(own, world.find("n2")->index(), distant);
+    world.run_for(Duration::seconds(2));
+    for (int i = 0; i < 5; ++i) ping();
+    EXPECT_EQ(links.reachability().slow_peers(), (std::vector{NodeId(2), NodeId(3)})) << "earlier data does not count";
+}
+
 TEST_F(PeerLinksTest, new_keys_leave_links_as_they_are_unless_these_are_to_be_made_anew) {
     const std::vector<uint8_t> fresh(ClusterKeys::secret_bytes, 8);
     node.keys.replace({fresh});
