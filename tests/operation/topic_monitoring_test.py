@@ -182,8 +182,10 @@ class Stuck(unittest.TestCase):
         labels = f'{{topic="{topic}",queue="billing"}}'
         self.assertIn(f"quern_subscription_backlog_messages{labels} 1\n", fetch(leader.url() + "/metrics/topics")[1])
 
-        found = until(self.problems, "a problem is reported")
-        self.assertEqual([(one["code"], one.get("topic")) for one in found], [("subscription_stuck", topic)])
+        # A status taken during a change of leader rightly shows a problem of that group.
+        until(lambda: any("topic" in one for one in self.problems()), "a problem of a topic is reported")
+        found = self.problems()
+        self.assertEqual([(one["code"], one.get("topic")) for one in found], [("subscription_stuck", topic)], found)
         self.assertRegex(found[0]["text"], rf"^Topic {topic} has 1 message waiting for billing, "
                                            r"the oldest for [3-9]\d s: the queue is paused. Resume it.$")
         self.assertEqual((self.status()["queues"], self.status()["service"]), (2, "normal"))
