@@ -1,5 +1,7 @@
 #include "harness/scenarios/hot_queue.h"
 
+#include <fmt/format.h>
+
 #include "harness/plan/concerns.h"
 #include "harness/scenarios/partition_space.h"
 #include "harness/testbed/awaited_call.h"
