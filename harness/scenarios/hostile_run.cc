@@ -88,11 +88,10 @@ bool HostileRun::prepare_newcomers() {
     return true;
 }
 
-// Judges a refused newcomer. If other things are wrong as well, they may be the reason. But a new token can never
-// have expired.
+// Judges a refused newcomer. If other things are wrong as well, they may be the reason: even a new token can expire
+// during an outage. GroupJudge checks in the log, under any faults, that no token was forgotten early (H1).
 void HostileRun::newcomer_refused(const Error& error) {
-    if (error.code == ErrorCode::outcome_unknown && links_broke_) return;
-    if (!all_is_well_ && error.code != ErrorCode::session_expired) return;
+    if (!all_is_well_ || (error.code == ErrorCode::outcome_unknown && links_broke_)) return;
     bed_.found("H7", "a client that has just come is refused: " + error.to_string());
 }
 

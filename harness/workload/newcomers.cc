@@ -54,7 +54,9 @@ void Newcomers::send(Visit& visit) {
     visit.client->call(std::move(request), [this, &visit](Result<wire::Response> response) {
         visit.sent = true;
         const Error error = error_of(response);
-        if (error.code != ErrorCode::ok) refused_(error);
+        if (error.code == ErrorCode::ok) return;
+        env_.log.write(LogLevel::info, {"newcomer", "send_failed"}, "cannot send: " + error.to_string());
+        refused_(error);
     });
 }
 
