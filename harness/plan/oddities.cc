@@ -1,6 +1,8 @@
 #include "harness/plan/oddities.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -25,6 +27,23 @@ bool strikes_at_once(sim::FaultKind kind) {
     return kind == kill || kind == power_loss || kind == reset || kind == half_open || sim::destroys_durable_data(kind);
 }
 
+// True if the fault and others of the same size move a majority of clocks at once. Cluster time then jumps too, and
+// the checks of the workload allow for no more of that than generated plans can cause.
+bool moves_cluster_time(const RunPlan& plan, const sim::Fault& fault) {
+    constexpr int64_t harmless_ms = 3'600;
+    const int64_t ms = fault.parameter("ms", 0);
+    if (fault.kind != sim::FaultKind::clock_jump || std::abs(ms) <= harmless_ms) return false;
+    std::set<std::string> moved;
+    for (const sim::Fault& other : plan.faults.faults) {
+        const bool overlaps = other.at <= fault.at && fault.at < other.end();
+        if (other.kind == fault.kind && other.parameter("ms", 0) == ms && overlaps)
+            moved.insert(other.a.begin(), other.a.end());
+    }
+    if (moved.contains("@majority") || moved.contains("@followers")) return true;
+    const auto nodes = std::ranges::count_if(moved, [](const std::string& name) { return name.starts_with('s'); });
+    return 2 * nodes > (plan.founders > 0 ? plan.replication : plan.storage_nodes);
+}
+
 // Returns what is odd about the fault; empty if nothing.
 std::string oddity(const RunPlan& plan, const sim::Fault& fault) {
     for (const auto* side : {&fault.a, &fault.b}) {
@@ -45,6 +64,8 @@ std::string oddity(const RunPlan& plan, const sim::Fault& fault) {
         return "would begin after chaos_ms, when faults are over";
     }
     if (fault.lasts.ns == 0 && !strikes_at_once(fault.kind)) return "has no effect without a duration, for=";
+    if (moves_cluster_time(plan, fault))
+        return "moves a majority of clocks, so a correct cluster may fail the checks; use drill wrong_clocks";
     return {};
 }
 

@@ -36,6 +36,19 @@ TEST(Oddities, are_lines_without_effect_and_hopeless_settings) {
     EXPECT_EQ(count_in("fault 1 partition at=20 for=1 a=@leader b=s3,b2,c1 group=2\nlimit_users_max 6"), 0u);
 }
 
+TEST(Oddities, include_a_jump_of_a_majority_of_clocks) {
+    const std::string first = "fault clock_jump at=1 for=2 a=s1 ms=1h\n";
+    EXPECT_EQ(count_in("fault clock_jump at=1 for=2 a=s1,s2 ms=-20s"), 1u);
+    EXPECT_EQ(count_in("fault clock_jump at=1 for=2 a=@majority group=0 ms=1h"), 1u);
+    EXPECT_EQ(count_in(first + "fault clock_jump at=2 for=2 a=s2 ms=1h"), 1u);
+
+    EXPECT_EQ(count_in(first + "fault clock_jump at=4 for=2 a=s2 ms=1h"), 0u);
+    EXPECT_EQ(count_in(first + "fault clock_jump at=2 for=2 a=s2 ms=50m"), 0u);
+    EXPECT_EQ(count_in("fault clock_jump at=1 for=2 a=s1,b1 ms=1h"), 0u);
+    EXPECT_EQ(count_in("fault clock_jump at=1 for=2 a=s1,s2,s3 ms=3s"), 0u);
+    EXPECT_EQ(count_in("storage_nodes 5\nfault clock_jump at=1 for=2 a=s1,s2 ms=1h"), 0u);
+}
+
 TEST(Oddities, a_plan_without_messages_tests_nothing) {
     const auto why = [](const char* text, uint64_t sends) {
         return why_nothing_was_tested(RunPlan::parse(text).value(), sends);
