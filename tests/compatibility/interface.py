@@ -48,7 +48,6 @@ queue owner jobs
 queue pause tasks
 queue resume tasks
 explain jobs
-consumers jobs
 redrive start dead --to tasks
 redrive list dead
 user create reader
@@ -57,7 +56,6 @@ user share reader 10
 cluster plan
 cluster set replace_after=20m
 cluster safe-to-stop 1
-top --once
 events
 disk
 doctor
@@ -70,6 +68,10 @@ backup send backups jobs --to tasks
 certificate authority --directory certificates
 certificate node 1 --cluster 6f1d0c5a9b7e4c21a3d84e0f52b96c17 --host localhost --directory certificates
 init --nodes 127.0.0.1 --directory made"""
+
+# Also of the second release, but run at the first receive: `consumers_known_ms` appears only in a leader's first
+# minute, and a consumer without a lease is listed for only a minute.
+EARLY_COMMANDS = "consumers jobs", "top --once"
 
 THIRD_COMMANDS = """queue apply queues.toml --dry-run
 queue apply queues.toml
@@ -213,7 +215,11 @@ def commands(site, release, expected):
     (site.folder / "queues.toml").write_bytes((RECORDED / f"{THIRD}-queues.toml").read_bytes())
     found, receipt = {}, ""
     scripts = (FIRST_COMMANDS, SECOND_COMMANDS, THIRD_COMMANDS)[:RELEASES.index(release) + 1]
-    for command in "\n".join(scripts).splitlines():
+    script = "\n".join(scripts).splitlines()
+    if release != FIRST:
+        after_receive = script.index("receive jobs") + 1
+        script[after_receive:after_receive] = EARLY_COMMANDS
+    for command in script:
         def run():
             done = site.quern("--json", *command.replace("RECEIPT", receipt).split(), check=False)
             printed = json_lines(done.stdout) + json_lines("\n".join(re.findall(r"^\{.*", done.stderr, re.M)))
