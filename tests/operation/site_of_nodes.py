@@ -2,6 +2,7 @@
 
 As a program this file stands in for `ssh HOST COMMAND`, so that tests can run the runbooks as they are written.
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -195,7 +196,8 @@ class Site:
     def close(self):
         for process in self.background:
             process.kill()
-            with process:  # closes its pipes, and waits
+            # Closes its pipes, and waits. Closing fails if input is still buffered, or another thread is writing it.
+            with contextlib.suppress(OSError, ValueError), process:
                 pass
         for node in self.nodes:
             node.stop()

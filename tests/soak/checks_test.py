@@ -13,7 +13,7 @@ from unittest import mock
 import soak
 import upkeep
 from clients import Interrupted
-from site_of_nodes import PROGRAMS, Node, has_exited, until
+from site_of_nodes import PROGRAMS, Node, Site, has_exited, until
 from workload import Workload
 
 
@@ -71,6 +71,20 @@ class Stops(WithFolder):
 
     def test_damage_is_read_before_the_stop(self):
         self.assertEqual(self.failures(signal.SIGKILL, damage=2), ["damage_found_total is 2"])
+
+
+class Closing(unittest.TestCase):
+    def test_unsent_input_leaves_no_nodes_and_no_files(self):
+        site = Site()
+        for node in site.nodes:
+            self.addCleanup(node.stop)
+        running = [node.pid() for node in site.start().nodes]
+        sender = site.begin("true", stdin=subprocess.PIPE)
+        sender.wait(60)
+        sender.stdin.write("unsent")
+        site.close()
+        self.assertEqual([has_exited(pid) for pid in running], [True] * 3)
+        self.assertFalse(site.folder.exists())
 
 
 class Command(WithFolder):
