@@ -234,7 +234,12 @@ class Seldom(Watched):
         node = self.site.nodes[2]
         hang = self.site.begin("strace", "-f", "-p", node.pid(), "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=15000000")
         until(lambda: fetch(node.url() + "/ready")[0] == 503, "the test write hangs")
-        self.assertIn("the disk of node 3", self.site.quern("cluster", "safe-to-stop", 1, check=False).stdout)
+
+        def verdict():
+            """On a busy machine a traced node can miss the second in which it must respond."""
+            said = self.site.quern("cluster", "safe-to-stop", 1, check=False).stdout
+            return not said.startswith("not now: node 3 is down or behind") and [said]
+        self.assertIn("the disk of node 3", until(verdict, "node 3 responds")[0])
         self.rehearse("disk_stuck", "Node 3's disk has hung for", by_hand=hang.terminate)
 
     def test_messages_stuck(self):
