@@ -69,6 +69,11 @@ did_not '^apt-get install .*(chromium|prometheus|awscli|valgrind|libclang-rt)'
 ! grep -q core.cc checkout/build/dev/edited_files || fail "a tier does not build the batches of CI"
 
 run lint >linted
+did_not '^apt-get install .* git( |$)'
+mkdir checkout/.git
+run lint >linted
+rmdir checkout/.git
+did '^apt-get install .* git( |$)'
 did '^apt-get install .*flake8'
 did '^ninja .*/build/lint -j [0-9]+ lint_inputs$'
 did '^run_tests.sh .*/build/lint .* -R .tidy'
