@@ -26,6 +26,16 @@ bool has_reason(const Operation& op, ErrorCode error, const Disturbances& distur
     }
 }
 
+int64_t duration_ms(const Operation& op) { return (op.returned_ns - op.invoked_ns) / 1'000'000; }
+
+// True if an SDK's receive was left in doubt, and took long enough for its balancer to have sent it twice. The group
+// does not remember such a receive once its leases have ended, so refusing the second copy says nothing of the first.
+// The SDK then backs off and waits anew, so the call may also be slow.
+bool outlasted_an_attempt(const Operation& op, LatencyBounds bounds) {
+    return op.kind == OpKind::receive && op.sqs.retried_after == ErrorCode::outcome_unknown &&
+           duration_ms(op) >= bounds.short_attempt_ms;
+}
+
 int64_t creations_during(const History& history, const Operation& call) {
     return std::ranges::count_if(history.operations, [&call](const Operation& op) {
         return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
@@ -35,8 +45,7 @@ int64_t creations_during(const History& history, const Operation& call) {
 
 bool is_prompt(const History& history, const Operation& op, LatencyBounds bounds) {
     const int64_t dead_letters_ms = op.kind == OpKind::receive ? bounds.dead_letters_ms : 0;
-    const int64_t beyond_ms =
-        (op.returned_ns - op.invoked_ns) / 1'000'000 - op.wait_ms - op.sqs.own_delay_ms - dead_letters_ms;
+    const int64_t beyond_ms = duration_ms(op) - op.wait_ms - op.sqs.own_delay_ms - dead_letters_ms;
     if (beyond_ms <= bounds.call_ms_max) return true;
     // Each time its queue is created again, a call starts again after a longer pause, and so does the queue's own wait.
     const int64_t creations = creations_during(history, op);
@@ -72,16 +81,17 @@ std::map<std::string, uint64_t> check_reasons(const History& history, const Dist
         const Disturbance* cause = disturbances.find(op, Excuse::delay);
         ++calls;
         ++(cause == nullptr ? strict : excused[cause->reason]);
-        const bool gave_up =
-            comes_of_faults(op.error) && (op.returned_ns - op.invoked_ns) / 1'000'000 >= bounds.short_timeout_ms;
+        const bool in_doubt = outlasted_an_attempt(op, bounds);
+        const bool not_retried = in_doubt && op.error == ErrorCode::timed_out && op.sqs.doubtful == 0;
+        const bool gave_up = not_retried || (comes_of_faults(op.error) && duration_ms(op) >= bounds.short_timeout_ms);
         if (!gave_up && !has_reason(op, op.error, disturbances)) {
             verdict.add("Q21", "a call failed, and no fault explains it: " + to_string(op), op.returned_ns);
-        } else if (!has_reason(op, op.sqs.retried_after, disturbances)) {
+        } else if (!in_doubt && !has_reason(op, op.sqs.retried_after, disturbances)) {
             verdict.add("Q21",
                         fmt::format("an attempt failed with {}, and no fault explains it: {}",
                                     error_name(op.sqs.retried_after), to_string(op)),
                         op.returned_ns);
-        } else if (cause == nullptr && !is_prompt(history, op, bounds)) {
+        } else if (cause == nullptr && !in_doubt && !is_prompt(history, op, bounds)) {
             verdict.add("L2", "a call was slow, and no fault explains it: " + to_string(op), op.returned_ns);
         }
     }

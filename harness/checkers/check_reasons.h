@@ -17,6 +17,7 @@ struct LatencyBounds {
     int64_t call_ms_max = 1'000;
     int64_t dead_letters_ms = 0;  // in addition for a receive, which may wait until its dead letters have moved
     int64_t short_timeout_ms = INT64_MAX;  // the clients' timeout, if a call may use it up within `call_ms_max`
+    int64_t short_attempt_ms = INT64_MAX;  // the same for a balancer's attempt at a group
 };
 
 // Q21: a call of a well-behaved client fails only for a real cause. L2: unless it is disturbed, it ends soon after its

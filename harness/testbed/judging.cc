@@ -82,9 +82,11 @@ bool has_narrow_log(const RunPlan& plan) {
 LatencyBounds latency_bounds(const RunPlan& plan) {
     // A receive asks each partition in turn.
     const int64_t waits = plan.dead_letters == 0 ? 0 : plan.partitions != 0 ? 3 : 1;
-    const bool hurried = plan.request_timeout_ms < call_ms_max(plan);
+    NodeLimits limits;
+    set_limits(plan.limits, limits);
+    const auto if_short = [&plan](int64_t ms) { return ms < call_ms_max(plan) ? ms : INT64_MAX; };
     return {call_ms_max(plan), waits * usual_tuning.dead_letter_wait.to_milliseconds(),
-            hurried ? plan.request_timeout_ms : INT64_MAX};
+            if_short(plan.request_timeout_ms), if_short(limits.tuning.attempt_timeout.to_milliseconds())};
 }
 
 // Adds what no event marks: limits that the workload may reach at any time, and cluster time that may have gone wrong.

@@ -108,6 +108,41 @@ TEST(Reasons, a_client_with_a_timeout_below_the_bound_may_use_it_up) {
     EXPECT_FALSE(passes(written, {}, {.short_timeout_ms = 700}));
 }
 
+Operation& add_sqs_call_in_doubt(WrittenHistory& written, OpKind kind, int64_t took_ms) {
+    Operation& op = written.add(kind, 10, 10 + took_ms);
+    op.protocol = Protocol::sqs_json;
+    op.sqs.retried_after = ErrorCode::outcome_unknown;
+    return op;
+}
+
+TEST(Reasons, only_a_receive_that_outlasts_a_short_attempt_may_be_left_in_doubt) {
+    WrittenHistory written;
+    Operation& op = add_sqs_call_in_doubt(written, OpKind::receive, 100);
+    EXPECT_TRUE(passes(written, {}, {.short_attempt_ms = 100}));
+    EXPECT_FALSE(passes(written, {}, {.short_attempt_ms = 101}));
+    EXPECT_FALSE(passes(written, {}));
+    EXPECT_TRUE(passes(written, {}, {.call_ms_max = 99, .short_attempt_ms = 50}));
+    op.sqs.retried_after = ErrorCode::ok;
+    EXPECT_FALSE(passes(written, {}, {.call_ms_max = 99, .short_attempt_ms = 50}));
+    op.sqs.retried_after = ErrorCode::unavailable;
+    EXPECT_FALSE(passes(written, {}, {.short_attempt_ms = 100}));
+    op.sqs.retried_after = ErrorCode::outcome_unknown;
+    op.kind = OpKind::send;
+    EXPECT_FALSE(passes(written, {}, {.short_attempt_ms = 100}));
+}
+
+TEST(Reasons, a_receive_left_in_doubt_may_fail_only_if_it_is_not_retried) {
+    WrittenHistory written;
+    Operation& op = add_sqs_call_in_doubt(written, OpKind::receive, 100);
+    WrittenHistory::fail(op, ErrorCode::timed_out);
+    EXPECT_TRUE(passes(written, {}, {.short_attempt_ms = 100}));
+    op.sqs.doubtful = 1;
+    EXPECT_FALSE(passes(written, {}, {.short_attempt_ms = 100}));
+    op.sqs.doubtful = 0;
+    op.error = ErrorCode::unavailable;
+    EXPECT_FALSE(passes(written, {}, {.short_attempt_ms = 100}));
+}
+
 TEST(Reasons, only_the_wait_of_a_queue_begins_again_when_that_is_created_again) {
     WrittenHistory written;
     Operation& poll = written.add(OpKind::receive, 10, 7'010);
