@@ -63,20 +63,20 @@ int64_t sweep_ms_per_message(const RunPlan& plan) {
     return entry_us / 1'000 / static_cast<int64_t>(limits.tables.group.swept_per_entry_max);
 }
 
-// True if entries are so small and so few that the log cannot take a command of each caller within one attempt of a
-// balancer, or the two that a call may need within one attempt of a client. Calls then stand in each other's way, and
-// their repetitions add to it.
+// True if entries are so small that the log may not take a command of each caller within one attempt of a balancer, or
+// the two that a call may need within one attempt of a client. Calls then stand in each other's way, and their
+// repetitions add to it. At worst one entry is in flight at a time, and waits for a running sync before its own.
 bool has_narrow_log(const RunPlan& plan) {
     NodeLimits limits;
     set_limits(plan.limits, limits);
     const Tuning& tuning = limits.tuning;
-    const bool soon_busy = tuning.busy_entry_bytes < usual_tuning.busy_entry_bytes ||
-                           tuning.busy_entry_messages < usual_tuning.busy_entry_messages;
-    const size_t entries = soon_busy ? tuning.entries_at_once : tuning.entries_under_way_max;
-    const auto at_once = static_cast<int64_t>(tuning.entry_commands_target * entries);
-    const int64_t rounds = plan.clients * plan.hands / at_once;
+    constexpr size_t command_bytes = 256;
+    const auto per_entry = static_cast<int64_t>(
+        std::clamp<size_t>(std::min(tuning.entry_messages_target, tuning.entry_bytes_target / command_bytes), 1,
+                           tuning.entry_commands_target));
+    const int64_t entries = plan.clients * plan.hands / per_entry;
     const Duration patience = std::min(tuning.attempt_timeout, Duration::milliseconds(plan.attempt_timeout_ms) / 2);
-    return Duration::microseconds(rounds * (plan.sync_us + 2 * plan.latency_us)) > patience;
+    return Duration::microseconds(entries * 2 * (plan.sync_us + plan.latency_us)) > patience;
 }
 
 LatencyBounds latency_bounds(const RunPlan& plan) {

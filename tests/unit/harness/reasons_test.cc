@@ -185,6 +185,10 @@ TEST(Reasons, a_run_without_faults_is_disturbed_by_a_narrow_watch_or_log) {
     EXPECT_TRUE(undisturbed(small_entries));
     EXPECT_FALSE(undisturbed(small_entries + "limit_attempt_timeout 100\n"));
     EXPECT_FALSE(undisturbed(small_entries + "attempt_timeout_ms 200\n"));
+    EXPECT_TRUE(undisturbed("attempt_timeout_ms 400\n"));
+    EXPECT_TRUE(undisturbed("attempt_timeout_ms 400\nlimit_entry_messages_target 8\n"));
+    EXPECT_FALSE(undisturbed("attempt_timeout_ms 400\nlimit_entry_messages_target 1\n"));
+    EXPECT_FALSE(undisturbed("attempt_timeout_ms 400\nlimit_entry_bytes_target 256\n"));
 }
 
 }  // namespace
