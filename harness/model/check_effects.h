@@ -15,7 +15,7 @@ struct EffectOptions {
     CheckOptions history;
     // False if long polls may displace each other at a leader, or timers run much too fast.
     bool polls_last = true;
-    // Set if a balancer's attempts are so short that it repeats some without a fault.
+    // Set if the attempts of a balancer or a client are so short that some are repeated without a fault.
     std::optional<Duration> short_attempt{};
 };
 

@@ -164,16 +164,17 @@ void EffectCheck::check_lease_limit(const Operation& op) const {
 
 // Leases that no response shows need a receive whose response may have been lost. Its request may come at any later time.
 void EffectCheck::check_were_delivered() const {
-    const auto may_be_lost = [this](const Operation* op) {
+    const auto least_wait_ms = [this](const Operation& op) {
+        return op.default_wait ? timeline_.least(Attribute::receive_wait_ms, during(op)) : op.wait_ms;
+    };
+    const auto may_be_lost = [&](const Operation* op) {
         const Disturbances* disturbances = options_.history.disturbances;
         if (!op->ok() || op->sqs.attempts > 1) return op->possible();
         // A balancer repeats a slow attempt, with small limits after this time. An empty receive is not remembered, so
         // the slower of the two counts as a new one (docs/concepts/guarantees.md).
         constexpr int64_t least_attempt_ms = 100;
         const int64_t took_ms = (op->returned_ns - op->invoked_ns) / 1'000'000;
-        const int64_t wait_ms =
-            op->default_wait ? timeline_.least(Attribute::receive_wait_ms, during(*op)) : op->wait_ms;
-        if (op->seen.empty() && took_ms >= wait_ms + least_attempt_ms) return true;
+        if (op->seen.empty() && took_ms >= least_wait_ms(*op) + least_attempt_ms) return true;
         return may_leave_out(*op) || (disturbances != nullptr && disturbances->excuse(*op, Excuse::service));
     };
     std::vector<const Operation*> lossy;
@@ -193,14 +194,16 @@ void EffectCheck::check_were_delivered() const {
                 explained = explains(*next);
             }
             // A receive begins again if all its messages are gone before it can return them, or if its leases have
-            // expired when the balancer repeats it (docs/concepts/guarantees.md).
+            // expired when it is repeated (docs/concepts/guarantees.md).
             const int64_t asked_ms = logged.request.visibility_ms;
             const Duration lease = Duration::milliseconds(
                 asked_ms >= 0 ? asked_ms : own.journal->attributes[logged.attributes].visibility_ms);
             const auto began_again = [&, &partition = own](const Operation* op) {
                 if (op->returned_ns < logged.at_ns || !explains(op)) return false;
                 const Duration took = Duration::nanoseconds(op->returned_ns - op->invoked_ns);
-                return (options_.short_attempt && took >= std::max(*options_.short_attempt, lease)) ||
+                // An attempt's time starts after its wait. Partitions are first asked without one.
+                const Duration wait = Duration::milliseconds(story_.partitioned ? 0 : least_wait_ms(*op));
+                return (options_.short_attempt && took >= std::max(wait + *options_.short_attempt, lease)) ||
                        may_be_gone(partition, logged, *op, {});
             };
             if (explained || std::ranges::any_of(story_.receives, began_again)) continue;

@@ -5,6 +5,7 @@
 #include "harness/model/check_effects.h"
 #include "harness/model/group_judge.h"
 #include "harness/plan/node_limits.h"
+#include "harness/testbed/judging.h"
 
 namespace quern::harness {
 
@@ -31,7 +32,10 @@ void check_against_logs(TestBed& bed, const HistoryIndex& index, const CheckOpti
         if (const GroupJudge* judge = bed.auditor().judge(op.at.group)) judge->check_answer(op);
     }
     EffectOptions effects{options, polls_last(bed.plan(), faults)};
-    const Duration attempt = bed.cluster().shape().tuning.attempt_timeout;
+    Duration attempt = bed.cluster().shape().tuning.attempt_timeout;
+    // On slow hardware a prompt call may also outlast a client's attempt, which its balancer ends up to a tenth early.
+    if (!has_quick_hardware(bed.plan()))
+        attempt = std::min(attempt, Duration::milliseconds(bed.plan().attempt_timeout_ms * 9 / 10));
     if (attempt < usual_tuning.attempt_timeout) effects.short_attempt = attempt;
     check_effects(index, bed.auditor().journal(), effects, bed.verdict());
 }

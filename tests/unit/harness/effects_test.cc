@@ -229,7 +229,7 @@ TEST(ReceiveEffects, a_lease_reaches_its_client_unless_the_response_was_lost) {
 }
 
 TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease) {
-    const auto violated = [](int64_t lease_ms, std::optional<Duration> attempt) {
+    const auto violated = [](int64_t lease_ms, std::optional<Duration> attempt, int64_t wait_ms = 0) {
         LoggedHistory h;
         h.logged_send(10, "a", 1);
         const auto receive = [&](int64_t at, uint32_t epoch) -> Operation& {
@@ -243,6 +243,7 @@ TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease)
         h.history.operations.pop_back();
         Operation& op = receive(200, 2);
         op.invoked_ns = invoked_ns;
+        op.wait_ms = wait_ms;
         h.log_receive(op);
         return h.violated({{}, true, attempt});
     };
@@ -250,6 +251,8 @@ TEST(ReceiveEffects, a_repeated_attempt_leases_again_only_after_its_first_lease)
     EXPECT_EQ(violated(50, Duration::milliseconds(300)), "Q32");
     EXPECT_EQ(violated(50, std::nullopt), "Q32");
     EXPECT_EQ(violated(500, Duration::milliseconds(100)), "Q32");
+    EXPECT_EQ(violated(50, Duration::milliseconds(100), 50), "");
+    EXPECT_EQ(violated(50, Duration::milliseconds(100), 150), "Q32");
 }
 
 TEST(ReceiveEffects, over_limit_needs_that_many_leases) {
