@@ -36,9 +36,10 @@ bool outlasted_an_attempt(const Operation& op, LatencyBounds bounds) {
            duration_ms(op) >= bounds.short_attempt_ms;
 }
 
-int64_t creations_during(const History& history, const Operation& call) {
-    return std::ranges::count_if(history.operations, [&call](const Operation& op) {
-        return op.kind == OpKind::create_queue && op.ok() && op.queue == call.queue &&
+// Counts the calls of these kinds that succeeded on the same queue meanwhile, including `call` itself.
+int64_t count_during(const History& history, const Operation& call, std::initializer_list<OpKind> kinds) {
+    return std::ranges::count_if(history.operations, [&](const Operation& op) {
+        return std::ranges::count(kinds, op.kind) > 0 && op.ok() && op.queue == call.queue &&
                during(op).overlaps(during(call));
     });
 }
@@ -47,8 +48,15 @@ bool is_prompt(const History& history, const Operation& op, LatencyBounds bounds
     const int64_t dead_letters_ms = op.kind == OpKind::receive ? bounds.dead_letters_ms : 0;
     const int64_t beyond_ms = duration_ms(op) - op.wait_ms - op.sqs.own_delay_ms - dead_letters_ms;
     if (beyond_ms <= bounds.call_ms_max) return true;
+    // A policy edit reads the queue's record, and starts again if another call changes that first.
+    if (op.kind == OpKind::add_permission || op.kind == OpKind::remove_permission) {
+        using enum OpKind;
+        const int64_t changes =
+            count_during(history, op, {set_attributes, tag, untag, add_permission, remove_permission});
+        if (beyond_ms <= bounds.call_ms_max * (changes + (op.ok() ? 0 : 1))) return true;
+    }
     // Each time its queue is created again, a call starts again after a longer pause, and so does the queue's own wait.
-    const int64_t creations = creations_during(history, op);
+    const int64_t creations = count_during(history, op, {OpKind::create_queue});
     const int64_t waits_ms = op.default_wait ? creations * op.wait_ms : 0;
     const bool started_again = creations >= 2 || (op.default_wait && op.wait_ms > 0);
     return started_again && beyond_ms - waits_ms <= LatencyBounds{}.call_ms_max;

@@ -101,6 +101,20 @@ TEST(Reasons, a_call_has_more_time_if_its_queue_is_made_anew_twice_meanwhile) {
     EXPECT_FALSE(passes(written, {}, {250}));
 }
 
+TEST(Reasons, a_policy_edit_has_more_time_for_each_concurrent_change_of_its_queue) {
+    WrittenHistory written;
+    written.add(OpKind::add_permission, 10, 410);
+    written.add(OpKind::list_tags, 20, 21);
+    written.add(OpKind::tag, 500, 501);
+    written.add(OpKind::tag, 30, 31).queue = "another";
+    EXPECT_FALSE(passes(written, {}, {250}));
+    written.add(OpKind::tag, 100, 101);
+    EXPECT_TRUE(passes(written, {}, {250}));
+    EXPECT_FALSE(passes(written, {}, {150}));
+    written.add(OpKind::untag, 10, 410);
+    EXPECT_FALSE(passes(written, {}, {250}));
+}
+
 TEST(Reasons, a_client_with_a_timeout_below_the_bound_may_use_it_up) {
     WrittenHistory written;
     WrittenHistory::fail(written.add(OpKind::send, 10, 410), ErrorCode::timed_out);
