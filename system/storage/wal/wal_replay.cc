@@ -243,8 +243,8 @@ Result<void> WalReplay::settle(const Next& next) {
             loss_ = {std::max<uint64_t>(last_segment_, 1), last_used_bytes_};
         }
     }
-    // A torn tail in the midst of a segment followed batches that had completed.
-    if (torn_tail_dropped_ && recent_.empty() && last_used_bytes_ != 0) loss_ = {last_segment_, 0};
+    // Every batch but the log's first follows one that had completed, in its segment or in the one before.
+    if (torn_tail_dropped_ && recent_.empty() && first > 1) loss_ = {last_segment_, 0};
     if (first != 0) next_sequence_ = first + slots.size();
     return {};
 }

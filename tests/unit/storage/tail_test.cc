@@ -167,6 +167,41 @@ TEST_F(LostStart, is_told_though_nothing_but_a_torn_tail_is_left) {
     EXPECT_EQ(restart_with_torn_tail_alone(false), ErrorCode::corrupt);
 }
 
+// The first batch of a segment is torn, so its checkpoint does not count. All that the node knows is in the segment
+// before it.
+struct TornSegmentStart : Damage {
+    uint64_t torn_index = 0;
+
+    // Returns the path of that earlier segment.
+    std::string tear() {
+        const std::string earlier = segment();
+        std::vector<uint8_t> watermark;
+        while (segment() == earlier && ++torn_index < 100) {
+            watermark = world.disk.inode("superblock").bytes;
+            write(torn_index, torn_index, 100'000);
+        }
+        stop();
+        world.disk.inode("superblock").bytes = watermark;
+        overwrite(16 * block_bytes, std::vector<uint8_t>(64 * block_bytes));
+        EXPECT_NE(segment(), earlier);
+        EXPECT_EQ(parsed().batches.size(), 1U);
+        EXPECT_TRUE(parsed().batches.back().could_be_torn);
+        return earlier;
+    }
+};
+
+TEST_F(TornSegmentStart, is_dropped) {
+    tear();
+    ASSERT_EQ(restart(), ErrorCode::ok);
+    EXPECT_EQ(groups.at(0).entries.size(), torn_index - 1);
+}
+
+TEST_F(TornSegmentStart, does_not_hide_that_the_earlier_segment_is_lost) {
+    world.disk.remove(tear(), [](const Result<void>&) {});
+    world.run();
+    EXPECT_EQ(restart(), ErrorCode::corrupt);
+}
+
 // Whole sectors of the payload are zeros, as if they had never been written.
 TEST_F(WalTail, an_unreadable_block_of_a_blank_payload_is_no_torn_write) {
     write(1, 8);
