@@ -13,8 +13,6 @@ bool DataRequest::is_publish() const {
 
 void DataRequest::route_publish(CatalogueVersion version_before) {
     if (granted_.queue.version == version_before || (routes_ != nullptr && PLANTED(filter_result_reused))) return;
-    // Many clients may subscribe at once. As long as the record advances, only the deadline ends the publish.
-    if (granted_.queue.version > version_before) corrections_ = 0;
     const auto& entries = std::get<wire::SendRequest>(arrived_.request.operation).entries;
     routes_ = std::make_unique<std::string>(queue::encode_routes(granted_.queue.router->route(entries)));
 }

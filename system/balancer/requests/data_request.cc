@@ -157,6 +157,8 @@ void DataRequest::permitted(Result<Granted> granted) {
     if (poll_) follow_queue_wait(*granted);
     const CatalogueVersion version_before = granted_.queue.version;
     granted_ = std::move(*granted);
+    // A queue may change or move any number of times. As long as its record advances, only the deadline ends the request.
+    if (granted_.queue.version > version_before) corrections_ = 0;
     if (is_publish()) route_publish(version_before);
     // Only a status needs the record from here on. A parked poll would hold its tags at nobody's cost.
     if (!std::holds_alternative<wire::QueueStatusRequest>(arrived_.request.operation)) granted_.record.reset();
@@ -292,10 +294,8 @@ void DataRequest::refresh_catalogue(const Error& cause) {
     pause_then(&DataRequest::ask_permit);
 }
 
-// A move is no disagreement, so it counts as a correction only if the last wait has brought no newer record.
 void DataRequest::await_move(const Error& cause) {
-    const bool again = std::exchange(closed_at_, granted_.queue.version) == granted_.queue.version;
-    if (again && !count_correction(cause)) return;
+    if (!count_correction(cause)) return;
     state_ = State::pausing;
     const Instant deadline = patience();
     move_wait_ =
@@ -363,7 +363,8 @@ void DataRequest::record_replied(Result<GroupReply> result) {
 // is destroyed.
 bool DataRequest::count_correction(const Error& cause) {
     if (++corrections_ <= context_.env.tuning.request_corrections_max) return true;
-    refuse(Error(ErrorCode::unavailable, "the storage node and the catalogue do not agree: " + cause.detail));
+    const std::string reason = cause.detail.empty() ? std::string(error_name(cause.code)) : cause.detail;
+    refuse(Error(ErrorCode::unavailable, "the storage node and the catalogue do not agree: " + reason));
     return false;
 }
 

@@ -6,8 +6,8 @@
 //   needs_attributes                                       → recording (ensure_queue) → asking
 //   queue_moving                                           → pausing until the queue is open again → permitting anew
 //   no leader, for a status that wants only the record      → permitting anew, on a fresh catalogue → answered
-// Such turns are bounded (see Tuning), and there is a pause before each from the second on. The leader's answer is
-// passed on as it came; only the answer to `status` gets the queue's record added.
+// Such turns are bounded for each version of the record (see Tuning), with a pause before each from the second on. The
+// leader's answer is passed on as it came; only the answer to `status` gets the queue's record added.
 // A first attempt by name whose queue may be newer than the request is not passed on: the client is referred to the id.
 // Nor is a request whose client does not know the queue's parts: it is told them (data_parts.cc).
 //
@@ -87,7 +87,6 @@ private:
     GroupCall call_;
     std::unique_ptr<GroupCall> record_call_;
     std::unique_ptr<Mover::Wait> move_wait_;
-    CatalogueVersion closed_at_;  // the version of the record with which the queue was last found closed
     OwnedTimer pause_timer_;
     bool asked_ = false;         // the call to the group was started
     bool looked_again_ = false;  // the queue was gone, and its name was looked up once more

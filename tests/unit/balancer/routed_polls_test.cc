@@ -93,6 +93,37 @@ TEST_F(Routing, a_poll_waits_as_long_as_the_newer_record_says) {
     }
 }
 
+TEST_F(Routing, a_poll_outlasts_any_number_of_changes_of_its_queue) {
+    int changes = 0;
+    script_leader([this, &changes](const Forwarded& seen) -> std::optional<wire::Response> {
+        if (changes == 30) return cluster.answer(seen);
+        QueueAttributes attributes = record.attributes;
+        attributes.visibility_ms = 1'000 + ++changes;
+        const metadata::SetQueueAttributes change{record.name, attributes, metadata::attribute_mask_all()};
+        cluster.known[record.id] = cluster.change(change).version;
+        return refusal(ErrorCode::stale_catalogue);
+    });
+    EXPECT_EQ(admin->code(on_queue("orders", wire::ReceiveRequest{1, 10'000, -1})), ErrorCode::ok);
+    EXPECT_EQ(changes, 30);
+}
+
+TEST_F(Routing, a_poll_gives_up_if_the_catalogue_has_no_newer_record) {
+    size_t refused = 0;
+    script_leader([&refused](const Forwarded&) -> std::optional<wire::Response> {
+        ++refused;
+        wire::Response response = refusal(ErrorCode::stale_catalogue);
+        response.error.detail.clear();
+        return response;
+    });
+    const uint64_t number = admin->send(on_queue("orders", wire::ReceiveRequest{1, 10'000, -1}));
+    cluster.run(Duration::seconds(5));
+    ASSERT_TRUE(admin->answers.contains(number));
+    EXPECT_EQ(admin->answers.at(number)->error.code, ErrorCode::unavailable);
+    EXPECT_EQ(admin->answers.at(number)->error.detail,
+              "the storage node and the catalogue do not agree: stale_catalogue");
+    EXPECT_EQ(refused, usual_tuning.request_corrections_max + 1);
+}
+
 TEST_F(Routing, a_poll_within_the_wait_of_its_queue_takes_the_shorter_one) {
     ASSERT_EQ(admin->code(send(true)), ErrorCode::ok);
     CatalogueVersion newest;
