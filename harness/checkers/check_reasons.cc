@@ -87,9 +87,9 @@ std::map<std::string, uint64_t> check_reasons(const History& history, const Dist
     for (const Operation& op : history.operations) {
         if (op.hostile || !op.returned()) continue;
         const Disturbance* cause = disturbances.find(op, Excuse::delay);
-        ++calls;
-        ++(cause == nullptr ? strict : excused[cause->reason]);
         const bool in_doubt = outlasted_an_attempt(op, bounds);
+        ++calls;
+        ++(cause != nullptr ? excused[cause->reason] : in_doubt ? excused["small_limits"] : strict);
         const bool not_retried = in_doubt && op.error == ErrorCode::timed_out && op.sqs.doubtful == 0;
         const bool gave_up = not_retried || (comes_of_faults(op.error) && duration_ms(op) >= bounds.short_timeout_ms);
         if (!gave_up && !has_reason(op, op.error, disturbances)) {

@@ -180,6 +180,15 @@ TEST(Reasons, tally_where_the_calls_went) {
     EXPECT_EQ(check_reasons(written.history, fault, {}, verdict), expected);
 }
 
+TEST(Reasons, a_receive_left_in_doubt_does_not_count_as_strictly_checked) {
+    WrittenHistory written;
+    add_sqs_call_in_doubt(written, OpKind::receive, 100);
+    Verdict verdict;
+    const std::map<std::string, uint64_t> expected = {
+        {"calls", 2}, {"calls.strict", 1}, {"calls.excused.small_limits", 1}};
+    EXPECT_EQ(check_reasons(written.history, {}, {.short_attempt_ms = 100}, verdict), expected);
+}
+
 TEST(Reasons, a_watch_is_narrow_only_with_small_answers_slow_links_and_many_callers) {
     const auto narrow = [](const std::string& knobs) { return has_narrow_watch(RunPlan::parse(knobs).value()); };
     EXPECT_TRUE(narrow("latency_us 1000\nclients 2\nhands 1\nlimit_changes_per_answer_max 1\n"));
